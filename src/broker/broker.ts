@@ -80,7 +80,7 @@ const peerPortOptions = {
 
 interface Parts {
   readonly replica: Replica;
-  /** The fronts of this process, and the workers with theirs. */
+  /** The workers come first, because they return their waiting connections to this process's fronts. */
   readonly fronts: readonly AsyncDisposable[];
   readonly readiness: Readiness;
   readonly drain: ShutdownDrain;
@@ -382,7 +382,7 @@ async function serveClients(
     }),
   );
   const { clientPort } = served;
-  const fronts = workers === undefined ? [served] : [served, workers];
+  const fronts = workers === undefined ? [served] : [workers, served];
   const drain = new ShutdownDrain(config, { replica, fronts, watch, logger });
   if (config.mqtt !== undefined) observeMqttTables(metrics, replica.store, config.mqtt.topic);
   await serveVipPort(config, { clientPort, directory, logger, stack });

@@ -92,7 +92,7 @@ export class SniffingPort {
   }
 
   /** Reads the first byte of a new connection. Then starts the TLS handshake, or accepts or rejects the connection as plaintext. */
-  take(socket: Socket, divert = ({ serve }: Diverted): void => serve()): void {
+  take(socket: Socket, divert?: (connection: Diverted) => void): void {
     this.#undecided.add(socket);
     this.#hosts.set(socket, socket.remoteAddress);
     const timer = setTimeout(() => socket.destroy(), handshakeMs);
@@ -117,8 +117,11 @@ export class SniffingPort {
       // HAProxy resets its health checks at once, and a socket that was reset before it was accepted has no address.
       onRejected: (cause) =>
         socket.remoteAddress === undefined ? void socket.destroy() : this.#reject(socket, cause),
-      onHead: (head) =>
-        divert({ socket, head, serve: () => serve(head), reject: (cause) => this.#reject(socket, cause) }),
+      onHead: (head) => {
+        if (divert === undefined) return serve(head);
+        decided();
+        divert({ socket, head, serve: () => serve(head), reject: (cause) => this.#reject(socket, cause) });
+      },
     });
   }
 

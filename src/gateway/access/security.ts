@@ -113,7 +113,7 @@ export class Security {
 
   #reportInvalidCertificates(): void {
     for (const fault of validityProblems(this.certificates))
-      this.#parts.logger?.error(`${fault}; TLS connections fail until the file is replaced`);
+      this.#parts.logger?.error({}, `${fault}; TLS connections fail until the file is replaced`);
   }
 
   get material(): KeyMaterial {

@@ -10,14 +10,18 @@ import { until } from './support.ts';
 
 class FakeWorker implements Recipient {
   lastReport = { closed: 0, areLoginsCongested: false, hasPinnedClients: false };
-  readonly exit = new AbortController();
-  readonly exited = this.exit.signal;
   readonly passed: Handover[] = [];
   isReading = true;
+  onEnd: ((isTaken: boolean) => void) | undefined;
 
-  pass(handover: Handover, _socket: Socket, onSent: (error: null) => void): void {
+  get canTake(): boolean {
+    return this.onEnd === undefined;
+  }
+
+  pass(handover: Handover, _socket: Socket, onEnd: (isTaken: boolean) => void): void {
     this.passed.push(handover);
-    if (this.isReading) process.nextTick(onSent, null);
+    if (this.isReading) process.nextTick(onEnd, true);
+    else this.onEnd = onEnd;
   }
 
   get heads(): string {
@@ -39,7 +43,8 @@ async function setUp(t: ExecutionContext, count: number) {
   };
   const serve = (socket: Socket): void =>
     void socket.on('data', (chunk) => served.push(String(chunk))).resume();
-  const listener = await new Handovers(pool, clock).openPort('127.0.0.1:0', serve, { tls });
+  const handovers = new Handovers(pool, clock);
+  const listener = await handovers.openPort('127.0.0.1:0', serve, { tls });
   t.teardown(() => listener.close());
   const target = { host: '127.0.0.1', port: listener.port };
   const keep = (socket: Socket): Socket => {
@@ -53,7 +58,7 @@ async function setUp(t: ExecutionContext, count: number) {
   };
   const sendTls = (...ALPNProtocols: string[]): Socket =>
     keep(connectTls({ ...target, ALPNProtocols, rejectUnauthorized: false }));
-  return { workers, pool, clock, served, rejected, send, sendTls };
+  return { workers, pool, clock, served, rejected, send, sendTls, handovers };
 }
 
 test('a connection goes to the worker with the fewest, with its address from the PROXY protocol', async (t) => {
@@ -84,10 +89,8 @@ test('no byte is lost if a worker dies or stalls before it has taken a connectio
   const { workers, pool, clock, served, rejected, send, sendTls } = await setUp(t, 1);
   const [stalled = new FakeWorker()] = workers;
   stalled.isReading = false;
-  for (const [at, text] of ['a', 'b'].entries()) {
-    send(text);
-    await until(() => stalled.passed.length > at);
-  }
+  send('a');
+  await until(() => stalled.passed.length > 0);
   const waiting = send('c');
   await until(() => clock.pending > 0);
   waiting.end('d');
@@ -100,6 +103,16 @@ test('no byte is lost if a worker dies or stalls before it has taken a connectio
 
   const successor = new FakeWorker();
   pool.available = [successor];
-  stalled.exit.abort();
-  t.is(successor.heads, 'a,b');
+  stalled.onEnd?.(false);
+  t.is(successor.heads, 'a');
+});
+
+test('a stopping broker serves the connections that are waiting for a worker', async (t) => {
+  const { workers, clock, served, send, handovers } = await setUp(t, 1);
+  for (const worker of workers) worker.onEnd = () => undefined;
+  send('one-way').end();
+  await until(() => clock.pending > 0);
+  await handovers.close();
+  await until(() => served.length > 0);
+  t.deepEqual(served, ['one-way']);
 });

@@ -23,7 +23,12 @@ test('a silent worker gets no clients, and is then killed and restarted', async 
     clock,
     logger,
     auditLogger: logger,
-    setup: () => ({ config, logLevel: 'info', auditLevel: 'info' }),
+    setup: () => ({
+      config,
+      keys: { texts: undefined, tls: [], issuers: [] },
+      logLevel: 'info',
+      auditLevel: 'info',
+    }),
     acceptStream: () => t.fail('nothing is forwarded'),
   });
   await pool.start();

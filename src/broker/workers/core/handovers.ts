@@ -2,18 +2,15 @@ import { laneAlpn, preface } from '../../../net/lane/frames.ts';
 import { restartReading, stopReading } from '../../../net/memory/socket-reads.ts';
 import { isTlsHandshake, type Diverted } from '../../../net/sniffing-port.ts';
 import { portNameOf, TcpPort, type OpenPort } from '../../../net/tcp-port.ts';
-import type { Clock } from '../../../runtime/clock.ts';
-import type { Handover } from '../link/protocol.ts';
+import { delay, type Clock } from '../../../runtime/clock.ts';
 import type { WorkerProcess } from './worker-process.ts';
 
 /** How long a connection may wait for a worker. After that, its client may be about to give up. */
 export const handoverWaitMs = 1000;
 const sweepMs = 100;
-/** Node.js passes one connection at a time, and a connection in its queue cannot move to another worker. */
-const queuedPerWorker = 2;
 const busyCause = 'clients connect faster than the gateway workers can accept them';
 
-export type Recipient = Pick<WorkerProcess, 'lastReport' | 'exited' | 'pass'>;
+export type Recipient = Pick<WorkerProcess, 'lastReport' | 'canTake' | 'pass'>;
 
 interface Pool {
   readonly available: readonly Recipient[];
@@ -24,18 +21,15 @@ interface Arrival extends Diverted {
   readonly arrivedMs: number;
 }
 
-interface Load {
-  /** How many connections the worker has been given. */
-  given: number;
-  readonly queued: Set<Arrival>;
-}
-
 /** Passes each new client connection to the worker with the fewest connections. */
 export class Handovers {
   readonly #pool: Pool;
   readonly #clock: Clock;
   readonly #waiting = new Set<Arrival>();
-  readonly #loads = new WeakMap<Recipient, Load>();
+  /** How many connections each worker has been given. */
+  readonly #given = new WeakMap<Recipient, number>();
+  #passing = 0;
+  #isClosed = false;
   #sweep: Disposable | undefined;
 
   constructor(pool: Pool, clock: Clock) {
@@ -59,8 +53,20 @@ export class Handovers {
     });
   };
 
+  /** Lets the core serve the waiting connections, and gives the workers a moment to take those that they have been sent. */
+  async close(): Promise<void> {
+    this.#isClosed = true;
+    this.#dispatch();
+    for (let waitedMs = 0; this.#passing > 0 && waitedMs < handoverWaitMs; waitedMs += sweepMs)
+      await delay(this.#clock, sweepMs);
+  }
+
+  get #hasWorkers(): boolean {
+    return !this.#isClosed && this.#pool.available.length > 0;
+  }
+
   #take(arrival: Arrival): void {
-    if (isLane(arrival.head) || this.#pool.available.length === 0) return arrival.serve();
+    if (isLane(arrival.head) || !this.#hasWorkers) return arrival.serve();
     stopReading(arrival.socket);
     this.#waiting.add(arrival);
     this.#dispatch();
@@ -68,9 +74,9 @@ export class Handovers {
 
   #dispatch(): void {
     for (const arrival of this.#waiting) {
-      const worker = this.#choose();
+      const worker = this.#hasWorkers ? this.#choose() : undefined;
       const isOverdue = this.#clock.monotonicMs() - arrival.arrivedMs > handoverWaitMs;
-      if (worker === undefined && !isOverdue) break;
+      if (worker === undefined && !isOverdue && this.#hasWorkers) break;
       this.#waiting.delete(arrival);
       if (arrival.socket.destroyed) continue;
       if (worker === undefined) this.#giveUp(arrival);
@@ -85,49 +91,30 @@ export class Handovers {
 
   /** A plaintext client may already have sent messages, and costs the core little more than a handover. */
   #giveUp({ socket, head, serve, reject }: Arrival): void {
-    if (isTlsHandshake(head) && this.#pool.available.length > 0) return reject(busyCause);
+    if (isTlsHandshake(head) && this.#hasWorkers) return reject(busyCause);
     restartReading(socket, 'stream');
     serve();
   }
 
   #choose(): Recipient | undefined {
-    const free = this.#pool.available.filter((worker) => this.#loadOf(worker).queued.size < queuedPerWorker);
+    const free = this.#pool.available.filter(({ canTake }) => canTake);
     const relaxed = free.filter(({ lastReport }) => !lastReport.areLoginsCongested);
     const connectionsOf = (worker: Recipient): number =>
-      this.#loadOf(worker).given - worker.lastReport.closed;
+      (this.#given.get(worker) ?? 0) - worker.lastReport.closed;
     return (relaxed.length > 0 ? relaxed : free).sort((a, b) => connectionsOf(a) - connectionsOf(b))[0];
   }
 
   #pass(arrival: Arrival, worker: Recipient): void {
     const { socket, port, head } = arrival;
-    const load = this.#loadOf(worker);
-    load.given += 1;
-    load.queued.add(arrival);
-    const handover: Handover = {
-      port,
-      head,
-      remoteAddress: socket.remoteAddress,
-      remotePort: socket.remotePort,
-    };
-    worker.pass(handover, socket, (error) => {
-      if (!load.queued.delete(arrival)) return;
-      if (error === null) socket.destroy();
-      else this.#giveUp(arrival);
+    const { remoteAddress, remotePort } = socket;
+    this.#given.set(worker, (this.#given.get(worker) ?? 0) + 1);
+    this.#passing += 1;
+    worker.pass({ port, head, remoteAddress, remotePort }, socket, (isTaken) => {
+      this.#passing -= 1;
+      if (isTaken) socket.destroy();
+      else this.#waiting.add(arrival);
       this.#dispatch();
     });
-  }
-
-  #loadOf(worker: Recipient): Load {
-    const known = this.#loads.get(worker);
-    if (known !== undefined) return known;
-    const load = { given: 0, queued: new Set<Arrival>() };
-    this.#loads.set(worker, load);
-    worker.exited.addEventListener('abort', () => {
-      for (const arrival of load.queued) this.#waiting.add(arrival);
-      load.queued.clear();
-      this.#dispatch();
-    });
-    return load;
   }
 }
 

@@ -138,7 +138,9 @@ export class WorkerPool implements Workers, AsyncDisposable {
 
   #spawn(id: number, onStarted: () => void): WorkerProcess {
     const { logger, auditLogger, setup, acceptStream } = this.#options;
-    const worker = new WorkerProcess(id);
+    const worker: WorkerProcess = new WorkerProcess(id, (error) =>
+      this.#kill(worker, `sent a message that the broker could not handle (${toError(error).message})`),
+    );
     const { link, exited } = worker;
     this.#processes.add(worker);
     exited.addEventListener('abort', () => {

@@ -87,10 +87,14 @@ export async function startWorkers(count: number, parts: CoreParts): Promise<Run
   watchWorkerMemory(pool);
   shareClassicUsage(pool, parts.gateway.classicUsage, systemClock);
   await pool.start();
+  const handovers = new Handovers(pool, systemClock);
   return {
-    openPort: new Handovers(pool, systemClock).openPort,
+    openPort: handovers.openPort,
     hasPinnedClients: () => pool.workers.some(({ lastReport }) => lastReport.hasPinnedClients),
-    [Symbol.asyncDispose]: () => pool[Symbol.asyncDispose](),
+    async [Symbol.asyncDispose]() {
+      await handovers.close();
+      await pool[Symbol.asyncDispose]();
+    },
   };
 }
 

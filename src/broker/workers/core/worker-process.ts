@@ -10,6 +10,10 @@ import type { Worker } from '../link/sides.ts';
 const mainPath = fileURLToPath(new URL('../worker/main.js', import.meta.url));
 /** With these arguments of `setpriv`, Linux kills a worker together with its core, even if the worker is stopped or blocked. */
 const dieWithParent = ['--pdeathsig', 'KILL'];
+/** A worker without a free file descriptor keeps reporting, but never learns of the connection that it was sent. */
+const reportsPerPassMax = 40;
+/** Only one process can listen on the debugger's port, and a worker must not run the core's script. */
+const coreFlags = /^(-e|-p|--(eval|print|input-type|inspect))/;
 let hasSetpriv: boolean | undefined;
 
 /** The core's handle on the process of one worker. */
@@ -23,20 +27,25 @@ export class WorkerProcess implements Worker {
   /** The time since the last report. The pool counts its own ticks, so that a stall of the core does not count. */
   silentMs = 0;
   readonly #child: ChildProcess;
+  #passing: { readonly onEnd: (isTaken: boolean) => void; reports: number } | undefined;
 
   /** Throws if the operating system refuses to start the process at once. */
-  constructor(id: number) {
+  constructor(id: number, onFault: (error: unknown) => void) {
     const exit = new AbortController();
     this.id = id;
     this.exited = exit.signal;
     this.#child = spawnWorker()
       .on('error', (error) => void (this.#child.pid === undefined && exit.abort(error.message)))
-      .once('exit', (code, signal) => exit.abort(signal ?? `exit code ${code}`));
-    this.link = new Link(this.#socket(descriptors.control));
+      .once('exit', (code, signal) => exit.abort(signal ?? `exit code ${code}`))
+      .on('message', () => this.#endPass(true))
+      // Unlike `exit`, this event follows the worker's last message.
+      .once('close', () => this.#endPass(false));
+    this.link = new Link(this.#socket(descriptors.control), onFault);
     this.forwarding = this.#socket(descriptors.forward);
     this.link.follow(report, (newest) => {
       this.lastReport = newest;
       this.silentMs = 0;
+      if (this.#passing !== undefined && (this.#passing.reports += 1) > reportsPerPassMax) this.kill();
     });
   }
 
@@ -44,11 +53,23 @@ export class WorkerProcess implements Worker {
     return this.#child.pid ?? 0;
   }
 
-  /** Sends the worker a copy of a connection. If the worker exits first, `onSent` may never be called. */
-  pass(handover: Handover, socket: Socket, onSent: (error: Error | null) => void): void {
+  /** Node.js passes one connection at a time, and a connection in its queue could not go to another worker. */
+  get canTake(): boolean {
+    return this.#passing === undefined && this.#child.connected;
+  }
+
+  /** Sends the worker a copy of a connection. Unless the worker confirms it, it has ended without reading from the connection. */
+  pass(handover: Handover, socket: Socket, onEnd: (isTaken: boolean) => void): void {
+    this.#passing = { onEnd, reports: 0 };
     // Node.js would otherwise ask the worker about this socket whenever its listener closes.
     Reflect.set(socket, 'server', undefined);
-    this.#child.send(handover, socket, { keepOpen: true }, onSent);
+    this.#child.send(handover, socket, { keepOpen: true }, (error) => void (error && this.kill()));
+  }
+
+  #endPass(isTaken: boolean): void {
+    const passing = this.#passing;
+    this.#passing = undefined;
+    passing?.onEnd(isTaken);
   }
 
   kill(): void {
@@ -64,8 +85,9 @@ export class WorkerProcess implements Worker {
 
 function spawnWorker(): ChildProcess {
   hasSetpriv ??= spawnSync('setpriv', [...dieWithParent, 'true'], { stdio: 'ignore' }).status === 0;
-  // Only one process can listen on the debugger's port.
-  const flags = process.execArgv.filter((flag) => !flag.startsWith('--inspect'));
+  const flags = process.execArgv.filter(
+    (word, at, all) => !coreFlags.test(word.startsWith('-') ? word : (all[at - 1] ?? '')),
+  );
   return fork(mainPath, [], {
     execPath: hasSetpriv ? 'setpriv' : process.execPath,
     execArgv: hasSetpriv ? [...dieWithParent, process.execPath, ...flags] : flags,

@@ -37,6 +37,8 @@ const decode: (frame: Buffer) => Message = deserialize;
 
 /** One end of the control connection between a broker's core and one of its workers. */
 export class Link {
+  readonly #socket: Duplex;
+  readonly #onFault: ((error: unknown) => void) | undefined;
   readonly #frames: FramedSocket;
   readonly #handlers = new Map<string, (request: Request) => void>();
   /** The requests that arrived before their method had a handler. */
@@ -45,13 +47,21 @@ export class Link {
   #lastId = 0;
   #hasEnded = false;
 
-  constructor(socket: Duplex) {
+  /** @param onFault receives the error of a notification's handler. @default it becomes an unhandled rejection */
+  constructor(socket: Duplex, onFault?: (error: unknown) => void) {
+    this.#socket = socket;
+    this.#onFault = onFault;
     this.#frames = new FramedSocket(socket, (frame) => this.#onMessage(decode(frame)));
     socket.once('close', () => {
       this.#hasEnded = true;
       for (const { reject } of this.#pending.values()) reject(ended());
       this.#pending.clear();
     });
+  }
+
+  /** Whether the other side has yet to read so much that new messages, such as a revocation, would have to wait. */
+  get isBacklogged(): boolean {
+    return this.#socket.writableLength > 0;
   }
 
   /** Handles the other side's calls and notifications of a method. */
@@ -61,7 +71,7 @@ export class Link {
   ): void {
     this.#register(name, ({ id, args }) => {
       const result = Promise.resolve().then((): unknown => Reflect.apply(handler, undefined, args));
-      if (id !== undefined) void this.#respond(id, result);
+      void (id === undefined ? result.catch(this.#onFault) : this.#respond(id, result));
     });
   }
 

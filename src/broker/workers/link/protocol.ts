@@ -42,9 +42,8 @@ export const heartbeat = method<[sentMs: number]>('heartbeat');
 
 export const heartbeatMs = 100;
 
-const originMs = Number(process.hrtime.bigint()) / 1e6 - performance.now();
-
 /** Returns a monotonic time that, unlike `performance.now`, is the same in all processes of the machine. */
 export function machineMs(): number {
-  return originMs + performance.now();
+  const [seconds, nanoseconds] = process.hrtime();
+  return seconds * 1000 + nanoseconds / 1e6;
 }

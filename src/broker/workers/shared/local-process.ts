@@ -63,7 +63,9 @@ export function serveLocalProcess(
     link.serve(calls.readLog, (part) => replica.readLog(part));
     link.serve(calls.relocateArchive, (takesOver) => replica.relocateArchive(takesOver));
     link.serve(calls.pull, (request) =>
-      pull(request, filters.get(checkFilter(request.filter, filters)).matcher),
+      link.isBacklogged
+        ? undefined
+        : pull(request, filters.get(checkFilter(request.filter, filters)).matcher),
     );
     link.serve(calls.history, (query, viewer) => history.read(query, rightsOf(viewer)));
     link.serve(calls.topicSizes, (query, viewer) => topicSizes(query, rightsOf(viewer)));

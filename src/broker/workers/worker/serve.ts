@@ -104,6 +104,8 @@ export async function serveInWorker(
   );
   stack.use(served);
   process.on('message', (handover: Handover, socket) => {
+    // Until this confirmation, the core can give the connection to another process.
+    process.send?.('taken');
     core.catchUp();
     ports.take(handover, socket instanceof Socket ? socket : undefined);
   });
