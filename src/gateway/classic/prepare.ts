@@ -1,5 +1,4 @@
-import { randomBytes } from 'node:crypto';
-import { md5 } from '../../bytes/md5.ts';
+import { randomFillSync } from 'node:crypto';
 import { formatDuration } from '../../model/unit-syntax.ts';
 import { systemNames, type ClassicContent } from '../../model/classic/content.ts';
 import { classicRecord, type Handling } from '../../model/classic/record.ts';
@@ -17,17 +16,21 @@ export interface ClassicSend {
   readonly handling: Handling;
 }
 
-const seed = Buffer.concat([randomBytes(16), Buffer.alloc(8)]);
-let keys = 0;
+const keyBytes = 16;
+/** Random bytes are fetched in bulk, because each call to node:crypto is slow. */
+const randomKeys = new Uint8Array(256 * keyBytes);
+let usedBytes = randomKeys.length;
 
 /**
  * Returns a deduplication key that no other message has. The key cannot depend on the message id, because classic applications
- * send the same id again on purpose. A retry by the gateway reuses the record, and is therefore still stored only once. The next
- * MD5 computation overwrites the returned bytes, so they are copied.
+ * send the same id again on purpose. A retry by the gateway reuses the record, and is therefore still stored only once.
  */
 export function uniqueKey(): Uint8Array {
-  seed.writeDoubleLE((keys += 1), 16);
-  return md5(seed, 0, seed.length).slice();
+  if (usedBytes === randomKeys.length) {
+    randomFillSync(randomKeys);
+    usedBytes = 0;
+  }
+  return randomKeys.slice(usedBytes, (usedBytes += keyBytes));
 }
 
 /**

@@ -8,6 +8,8 @@ const initialCapacity = 1024;
 const imageBytes = 28;
 /** Snapshots and checkpoints encode the ids in blocks of this many consecutive sequence numbers. */
 export const blockIds = 4096;
+/** A hash table entry holds `slot + 1` in its low bits, and a fingerprint of the id hash in the others. */
+const slotMask = (1 << 25) - 1;
 const copiedHash = Buffer.alloc(16);
 
 /**
@@ -23,8 +25,9 @@ export class DedupWindow {
   #queueIds: Uint32Array;
   #queueOffsets: Float64Array;
   /**
-   * The hash table. An entry is `slot + 1`, where `slot` is an index into the ring buffer, or 0 if the entry is free. The table
-   * has twice the ring buffer's capacity, so the table is at most half full.
+   * The hash table. An entry holds `slot + 1`, where `slot` is an index into the ring buffer, or is 0 if it is free. The table
+   * has twice the ring buffer's capacity, so the table is at most half full. An entry's fingerprint lets a lookup skip most other
+   * ids without reading them from the ring buffer, which would miss the CPU's cache.
    */
   #table: Int32Array;
   #first = 0;
@@ -33,6 +36,7 @@ export class DedupWindow {
   /** @param max the number of ids to remember, which must be a power of two */
   constructor(max: number) {
     assert(max > 0 && (max & (max - 1)) === 0, `dedup window is not a power of two: ${max}`);
+    assert(max <= slotMask, `dedup window is too large: ${max}`);
     this.#max = max;
     this.#capacity = Math.min(initialCapacity, max);
     this.#words = new Uint32Array(this.#capacity * 4);
@@ -83,7 +87,7 @@ export class DedupWindow {
     for (let i = 0; i < 4; i++) this.#words[slot * 4 + i] = data.readUInt32LE(at + i * 4);
     this.#queueIds[slot] = queueId;
     this.#queueOffsets[slot] = queueOffset;
-    this.#table[probe] = slot + 1;
+    this.#table[probe] = this.#entryFor(slot);
   }
 
   protected copyOldestTo(other: DedupWindow): void {
@@ -229,20 +233,22 @@ export class DedupWindow {
     const w3 = data.readUInt32LE(at + 12);
     const mask = this.#table.length - 1;
     for (let probe = w0 & mask; ; probe = (probe + 1) & mask) {
-      const slot = this.#entry(probe) - 1;
-      if (slot < 0) return probe;
-      if (
-        this.#matches(slot, w0, w1) &&
-        this.#words[slot * 4 + 2] === w2 &&
-        this.#words[slot * 4 + 3] === w3
-      ) {
+      const entry = this.#table[probe] ?? 0;
+      if (entry === 0) return probe;
+      if (((entry ^ w1) & ~slotMask) !== 0) continue;
+      const slot = (entry & slotMask) - 1;
+      if (this.#matches(slot, w0, w1) && this.#words[slot * 4 + 2] === w2 && this.#words[slot * 4 + 3] === w3)
         return probe;
-      }
     }
   }
 
+  /** Returns `slot + 1` of a hash table entry. */
   #entry(probe: number): number {
-    return this.#table[probe] ?? 0;
+    return (this.#table[probe] ?? 0) & slotMask;
+  }
+
+  #entryFor(slot: number): number {
+    return ((this.#words[slot * 4 + 1] ?? 0) & ~slotMask) | (slot + 1);
   }
 
   #matches(slot: number, w0: number, w1: number): boolean {
@@ -257,7 +263,7 @@ export class DedupWindow {
     const mask = this.#table.length - 1;
     let probe = this.#home(slot);
     while (this.#entry(probe) !== 0) probe = (probe + 1) & mask;
-    this.#table[probe] = slot + 1;
+    this.#table[probe] = this.#entryFor(slot);
   }
 
   /**
@@ -275,7 +281,7 @@ export class DedupWindow {
       const home = this.#home(this.#entry(probe) - 1);
       // Skip an entry whose probe sequence starts after the hole, because a lookup could not find the entry in the hole.
       if (((probe - home) & mask) < ((probe - hole) & mask)) continue;
-      this.#table[hole] = this.#entry(probe);
+      this.#table[hole] = this.#table[probe] ?? 0;
       hole = probe;
     }
     this.#table[hole] = 0;
@@ -286,7 +292,7 @@ export class DedupWindow {
     const old = this.#columns();
     const oldMask = this.#capacity - 1;
     const linked = new Uint8Array(this.#capacity);
-    for (const entry of this.#table) if (entry > 0) linked[entry - 1] = 1;
+    for (const entry of this.#table) if (entry !== 0) linked[(entry & slotMask) - 1] = 1;
     // Relinking half a million ids would stall the event loop, so a large window skips the last doublings.
     this.#capacity = Math.min(this.#max, this.#capacity * (this.#capacity < 1 << 17 ? 2 : 8));
     this.#words = new Uint32Array(this.#capacity * 4);

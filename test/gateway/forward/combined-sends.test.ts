@@ -105,6 +105,8 @@ const topics: readonly TopicConfig[] = [
   { ...plain, type: 'MIXED', queues: 3 },
   { ...plain, name: 'ordered', type: 'FIFO' },
   { ...plain, name: 'limited', maxBacklogMessages: 4 },
+  { ...plain, name: 'throttled', maxSendRate: 2 },
+  { ...plain, name: 'team' },
 ];
 
 /** Mostly yields undefined, so that many combined sends have nothing special. */
@@ -118,9 +120,9 @@ const sent = fc.record({
   oddity: rarely(fc.constantFrom('batch', 'delayed', 'other topic')),
   queue: fc.option(fc.nat(2), { nil: undefined }),
 });
-const changes = ['refuse', 'elect', 'quota', 'prefix quota', 'grow', 'recreate', 'fill disk'] as const;
+const changes = ['refuse', 'elect', 'quota', 'grow', 'recreate', 'fill disk'] as const;
 const turn = fc.record({
-  topic: fc.constantFrom('orders', 'orders', 'orders', 'ordered', 'limited'),
+  topic: fc.constantFrom('orders', 'orders', ...topics.map(({ name }) => name)),
   isClassic: fc.boolean(),
   sends: fc.array(sent, { minLength: 2, maxLength: 6 }),
   before: rarely(fc.constantFrom(...changes)),
@@ -136,8 +138,6 @@ function change(world: World, kind: Turn['before'], name: string): void {
   if (kind === 'refuse') world.refuse();
   if (kind === 'fill disk') world.fillDisk(0);
   if (kind === 'quota') world.leader.run(updateTopic, { name, maxSendRate: 2 }, ignore);
-  if (kind === 'prefix quota')
-    world.leader.run(changePrefixQuota, { prefix: name, maxSendBytes: 200 }, ignore);
   if (kind === 'grow') world.leader.run(updateTopic, { name, queues: 5 }, ignore);
   if (kind === 'recreate')
     world.leader.run(deleteTopic, name, () => void world.leader.run(createTopic, { ...plain, name }, ignore));
@@ -164,6 +164,9 @@ async function play(turns: readonly Turn[], maxPendingBytes: number, combines: b
   await using remote = await Remote.open(topics, { maxPendingBytes });
   const { world, clock } = remote;
   const link = new ForwardLink(remote, { group: 'g0', limits, clock });
+  await world.value((reply) =>
+    world.leader.run(changePrefixQuota, { prefix: 'team', maxSendBytes: 200 }, reply),
+  );
   const outcomes: Outcome<unknown>[][] = [];
   for (const { topic, isClassic, sends, before, after, waitMs, entryBytes, applies } of turns) {
     change(world, before, topic);
@@ -195,7 +198,7 @@ test('combined sends have the same outcomes and write the same log as separate o
     fc.asyncProperty(turns, fc.constantFrom(2000, 1 << 26, 1 << 26), async (plan, maxPendingBytes) => {
       deepStrictEqual(await play(plan, maxPendingBytes, true), await play(plan, maxPendingBytes, false));
     }),
-    { numRuns: 30 },
+    { numRuns: 30, endOnFailure: true },
   );
   await t.notThrowsAsync(property);
 });
