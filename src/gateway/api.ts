@@ -54,7 +54,7 @@ export { isRejection, type Lease, type Settlement, type Settlements } from './re
 export type { Subscription } from './receive/subscription.ts';
 export type { Commit } from './send/commit.ts';
 export { forRetry, type Sender } from './send/sender.ts';
-export type { SiblingCall, Siblings } from './siblings.ts';
+export { workerLostCall, type SiblingCall, type Siblings } from './siblings.ts';
 export type { DestinationStore } from './sessions/destination-store.ts';
 export type { SessionRead, SessionStore } from './sessions/session-store.ts';
 export { leasedMessages, type LeasedMessage } from './sessions/shared-consumer.ts';

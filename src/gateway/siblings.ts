@@ -18,6 +18,12 @@ interface SiblingTransport {
   tell(name: string, args: readonly unknown[]): void;
 }
 
+/**
+ * The core sends this to every gateway when a worker has ended or stopped responding, and to each worker that starts later. The worker
+ * may not have shared its latest state.
+ */
+export const workerLostCall: SiblingCall<[], void> = { name: 'workerLost' };
+
 type Handler = (...args: unknown[]) => unknown;
 
 /**
@@ -27,6 +33,7 @@ type Handler = (...args: unknown[]) => unknown;
  */
 export class Siblings {
   readonly #handlers = new Map<string, Handler>();
+  readonly #snapshots = new Map<string, () => readonly unknown[]>();
   #transport: SiblingTransport | undefined;
 
   get exist(): boolean {
@@ -57,6 +64,16 @@ export class Siblings {
   /** Runs the call in the other processes without waiting for them. */
   tell<Args extends unknown[]>({ name }: SiblingCall<Args, void>, ...args: NoInfer<Args>): void {
     this.#transport?.tell(name, args);
+  }
+
+  /** Makes the core run the call in each new worker, before the worker gets clients. */
+  tellNewWorkers<Args extends unknown[]>({ name }: SiblingCall<Args, void>, args: () => NoInfer<Args>): void {
+    this.#snapshots.set(name, args);
+  }
+
+  /** Returns the calls that bring a new worker up to date. */
+  snapshot(): [name: string, args: readonly unknown[]][] {
+    return [...this.#snapshots].map(([name, args]) => [name, args()]);
   }
 
   /** Runs a call from another process. A front that this process has not opened has no state, so its calls have no effect. */

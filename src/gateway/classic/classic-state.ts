@@ -1,7 +1,9 @@
 import type { Outcome } from '../../errors/outcome.ts';
 import type { PullRequest, PullResult } from '../../model/classic/queues.ts';
 import type { MessageFilter } from '../../model/filter/message-filter.ts';
+import { waitAtMost } from '../../runtime/background-value.ts';
 import type { ClusterBackend } from '../backend.ts';
+import type { CallLimits } from '../call-limits.ts';
 import type { SiblingCall, Siblings } from '../siblings.ts';
 import { ClassicUsage } from './classic-usage.ts';
 import { ClientReporter } from './client-reporter.ts';
@@ -18,6 +20,10 @@ export type LocalPull = (
 ) => Promise<PullResult | undefined> | undefined;
 
 const flushCall: SiblingCall<[], void> = { name: 'flushOffsets' };
+/** The pause before the other processes are asked again. A call to a worker that has just ended fails at once. */
+const flushRetryMs = 20;
+/** A request stops waiting for other processes this long before its deadline, so that a stalled worker does not make it fail. */
+const requestReserveMs = 500;
 
 /** The gateway's state for the classic clients of one broker group. */
 export interface ClassicGroupState {
@@ -37,7 +43,8 @@ export class ClassicState {
   readonly #quotas: QuotaLimits | undefined;
   readonly #siblings: Siblings;
   readonly #siblingFlusher = new Flusher(async () => {
-    await this.#siblings.ask(flushCall);
+    while (!(await this.#siblings.ask(flushCall)).isComplete && !this.#isClosed)
+      await new Promise<void>((resolve) => void this.#backend.clock.after(flushRetryMs, resolve));
   });
   #isClosed = false;
 
@@ -71,9 +78,18 @@ export class ClassicState {
     return state;
   }
 
-  /** Resolves when the offset commits that any process of this broker has queued so far have succeeded or failed. */
-  async flushOffsets(brokerGroup: string): Promise<void> {
-    await Promise.all([this.of(brokerGroup).committer.flush(), this.#siblingFlusher.flush()]);
+  /**
+   * Resolves when the offset commits that any process of this broker has queued so far have succeeded or failed. It waits for other
+   * processes only while the deadline allows.
+   */
+  async flushOffsets(brokerGroup: string, { deadlineMs }: CallLimits): Promise<void> {
+    const own = this.of(brokerGroup).committer.flush();
+    if (this.#siblings.exist) {
+      const { clock } = this.#backend;
+      const waitMs = Math.max(0, deadlineMs - requestReserveMs - clock.monotonicMs());
+      await waitAtMost(clock, waitMs, this.#siblingFlusher.flush());
+    }
+    await own;
   }
 
   close(): void {

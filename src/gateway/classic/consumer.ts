@@ -85,7 +85,7 @@ export class ClassicConsumer {
     const refusal = this.#check(queue);
     if (refusal !== undefined) return refusal;
     // The queue's previous consumer may just have committed its last offset through this broker.
-    await classic.flushOffsets(this.#brokerGroup);
+    await classic.flushOffsets(this.#brokerGroup, limits);
     const request = byUser(this.#rights, { ...queue, brokerGroup: this.#brokerGroup });
     const stored = await backend.call(queryOffset, request, limits);
     if (stored.kind !== 'done' || stored.value.isNew === 'no') return mapDone(stored, ({ offset }) => offset);
@@ -140,7 +140,7 @@ export class ClassicConsumer {
       if (refusal !== undefined) return refusal;
     }
     // The next owner may query the offset through another gateway as soon as the lock is free.
-    if (request.isRelease) await classic.flushOffsets(this.#brokerGroup);
+    if (request.isRelease) await classic.flushOffsets(this.#brokerGroup, limits);
     const held: number[] = [];
     for (let at = 0; at < queues.length; at += locksPerRequest) {
       const part = {

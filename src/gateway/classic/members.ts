@@ -70,7 +70,7 @@ export class ClassicMembers {
   ): Promise<Outcome<null>> {
     const refusal = authorize(this.#rights, 'sub', 'group', consumer.group);
     if (refusal !== undefined) return refusal;
-    await this.#state.classic.flushOffsets(this.#brokerGroup);
+    await this.#state.classic.flushOffsets(this.#brokerGroup, limits);
     return this.#state.backend.call(signOff, { ...consumer, brokerGroup: this.#brokerGroup }, limits);
   }
 

@@ -5,7 +5,7 @@ import { Rejected } from '../validate/rejected.ts';
 import { BusyClientTable } from './busy-clients.ts';
 import { DrainPolicy } from './drain-policy.ts';
 import { PollLimits } from './poll-limits.ts';
-import { SessionTable, type ClientStream } from './sessions.ts';
+import { SessionTable, type ClientStream, type RankedStream } from './sessions.ts';
 import type { ClientOrigin } from './shared-ids.ts';
 import { TransactionCheckDispatcher } from './transaction-checks.ts';
 import { UnreadBytes } from './unread-bytes.ts';
@@ -36,10 +36,13 @@ interface ClientsOptions extends ClientLimits {
 const reportEveryMs = 5000;
 
 const leaveCall: SiblingCall<[clientId: string, origin: ClientOrigin], boolean> = { name: 'clientLeaves' };
-const goneCall: SiblingCall<[clientId: string], void> = { name: 'clientGone' };
-const hasStreamCall: SiblingCall<[clientId: string, authority: string], boolean> = { name: 'hasStream' };
+/** The time is a wall-clock time, because each process has its own monotonic clock. */
+const goneCall: SiblingCall<[clientId: string, leftAtMs: number], boolean> = { name: 'clientGone' };
+const hasOlderCall: SiblingCall<[clientId: string, stream: RankedStream], boolean> = {
+  name: 'hasOlderStream',
+};
 const endPollsCall: SiblingCall<[clientId: string, spared: string], void> = { name: 'endPolls' };
-const supersedeCall: SiblingCall<[clientId: string, authority: string, isSuperseded: boolean], void> = {
+const supersedeCall: SiblingCall<[clientId: string, newer: RankedStream, isSuperseded: boolean], void> = {
   name: 'supersedeStreams',
 };
 
@@ -58,8 +61,9 @@ export class Clients {
   readonly isStandby: () => boolean;
   readonly #checks: TransactionCheckDispatcher;
   readonly #siblings: Siblings;
-  /** For each attached stream, whether another process of this broker had an older stream of the same client. */
-  readonly #hasOlderStream = new WeakMap<ClientStream, Promise<boolean>>();
+  /** Resolves to the stream's rank if another process of this broker had an older stream of the same client. */
+  readonly #superseding = new WeakMap<ClientStream, Promise<RankedStream | undefined>>();
+  #attachCount = 0;
 
   constructor(
     backend: ClusterBackend,
@@ -86,8 +90,11 @@ export class Clients {
     });
     this.#siblings = siblings;
     siblings.serve(leaveCall, (clientId, origin) => this.#leaveHere(clientId, origin));
-    siblings.serve(goneCall, (clientId) => this.sessions.remove(clientId));
-    siblings.serve(hasStreamCall, (clientId, authority) => this.sessions.hasStream(clientId, authority));
+    siblings.serve(goneCall, (clientId, leftAtMs) => {
+      const agoMs = Math.max(0, backend.clock.wallMs() - leftAtMs);
+      return this.sessions.removeUnlessReturned(clientId, backend.clock.monotonicMs() - agoMs);
+    });
+    siblings.serve(hasOlderCall, (...args) => this.sessions.olderStreams(...args).length > 0);
     siblings.serve(endPollsCall, (clientId, spared) => this.polls.endOf(clientId, spared));
     siblings.serve(supersedeCall, (...args) => this.sessions.supersede(...args));
   }
@@ -114,12 +121,20 @@ export class Clients {
    */
   leave(clientId: string, origin: ClientOrigin): void {
     const isShared = this.#leaveHere(clientId, origin);
-    if (!this.#siblings.exist) return this.#reportLeft(clientId, isShared);
-    void this.#siblings
-      .ask(leaveCall, clientId, origin)
-      .then(({ results, isComplete }) =>
-        this.#reportLeft(clientId, isShared || !isComplete || results.includes(true)),
-      );
+    if (this.#siblings.exist) void this.#leaveEverywhere(clientId, origin, isShared);
+    else this.#reportLeft(clientId, isShared);
+  }
+
+  async #leaveEverywhere(clientId: string, origin: ClientOrigin, isSharedHere: boolean): Promise<void> {
+    const { clock } = this.#backend;
+    const [leftMs, leftAtMs] = [clock.monotonicMs(), clock.wallMs()];
+    const shared = await this.#siblings.ask(leaveCall, clientId, origin);
+    if (isSharedHere || !shared.isComplete || shared.results.includes(true))
+      return this.#reportLeft(clientId, true);
+    // The client may have restarted with the same id while the other processes responded.
+    const gone = await this.#siblings.ask(goneCall, clientId, leftAtMs);
+    const isGoneHere = this.sessions.removeUnlessReturned(clientId, leftMs);
+    this.#reportLeft(clientId, !isGoneHere || !gone.isComplete || gone.results.includes(false));
   }
 
   /** Returns true if a different client still receives messages from this process under the same id. */
@@ -134,7 +149,6 @@ export class Clients {
     // Report a broken connection instead, so that the leaders stop renewing only the most recent leases.
     if (mayBeShared) return this.cutOff(clientId);
     this.sessions.remove(clientId);
-    this.#siblings.tell(goneCall, clientId);
     this.#backend.clientGone(clientId);
   }
 
@@ -152,15 +166,19 @@ export class Clients {
    * client's long polls on all connections except `connection`, because their responses would never arrive.
    */
   attach(clientId: string, stream: ClientStream, connection: string): void {
-    const isKnownHere = this.sessions.attach(clientId, stream);
+    this.#attachCount += 1;
+    // The connection and the count order the streams that attach in the same millisecond.
+    const rank = `${this.#backend.clock.wallMs().toFixed(0).padStart(16, '0')} ${connection} ${this.#attachCount}`;
+    const isKnownHere = this.sessions.attach(clientId, stream, rank);
     if (isKnownHere) this.#reconnected(clientId, connection);
     if (!this.#siblings.exist) return;
-    const hasOlder = this.#siblings.ask(hasStreamCall, clientId, stream.authority).then(({ results }) => {
+    const ranked = { authority: stream.authority, rank };
+    const superseding = this.#siblings.ask(hasOlderCall, clientId, ranked).then(({ results }) => {
       const isKnown = results.includes(true);
       if (isKnown && !isKnownHere) this.#reconnected(clientId, connection);
-      return isKnown;
+      return isKnown ? ranked : undefined;
     });
-    this.#hasOlderStream.set(stream, hasOlder);
+    this.#superseding.set(stream, superseding);
   }
 
   #reconnected(clientId: string, connection: string): void {
@@ -171,15 +189,15 @@ export class Clients {
 
   /** Stops or resumes the transaction checks on the client's older streams in other processes, because those streams may be dead. */
   #supersedeOlder(clientId: string, stream: ClientStream, isSuperseded: boolean): void {
-    void this.#hasOlderStream.get(stream)?.then((hasOlder) => {
-      if (hasOlder) this.#siblings.tell(supersedeCall, clientId, stream.authority, isSuperseded);
+    void this.#superseding.get(stream)?.then((ranked) => {
+      if (ranked !== undefined) this.#siblings.tell(supersedeCall, clientId, ranked, isSuperseded);
     });
   }
 
   detach(clientId: string, stream: ClientStream, isBroken = false): void {
     this.sessions.detach(clientId, stream);
     this.#supersedeOlder(clientId, stream, false);
-    this.#hasOlderStream.delete(stream);
+    this.#superseding.delete(stream);
     if (isBroken && this.sessions.knows(clientId)) this.cutOff(clientId);
   }
 

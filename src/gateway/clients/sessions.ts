@@ -32,6 +32,12 @@ interface ClientSession {
   receivers?: SharedIdDetector;
 }
 
+/** Identifies a stream among all processes of a broker. A newer stream has a greater rank. */
+export interface RankedStream {
+  readonly authority: string;
+  readonly rank: string;
+}
+
 /** A client's session expires this long after its last request. */
 const leaseMs = 120_000;
 const sweepEveryMs = 10_000;
@@ -48,7 +54,9 @@ export class SessionTable {
   /** Each user's sessions, oldest first. */
   readonly #byUser = new Map<string, Set<ClientSession>>();
   readonly publishers = new Publishers();
-  readonly #superseded = new WeakSet<ClientStream>();
+  readonly #ranks = new WeakMap<ClientStream, string>();
+  /** For each stream, the ranks of the newer streams in other processes that supersede it. */
+  readonly #supersededBy = new WeakMap<ClientStream, Set<string>>();
   readonly #clock: Clock;
   #lastSweepMs: number;
 
@@ -112,7 +120,8 @@ export class SessionTable {
    * case, either the client lost its older stream or a new client is reusing the id. The older stream stays attached, because
    * RocketMQ's Rust client keeps both streams open and ends the newer one first.
    */
-  attach(clientId: string, stream: ClientStream): boolean {
+  attach(clientId: string, stream: ClientStream, rank = ''): boolean {
+    this.#ranks.set(stream, rank);
     const { streams } = this.touch(clientId);
     const isKnown = streamsBy(stream.authority, streams).length > 0;
     streams.set(stream, []);
@@ -124,21 +133,27 @@ export class SessionTable {
     return isKnown;
   }
 
-  hasStream(clientId: string, authority: string): boolean {
+  /** Returns the client's streams to the same server address that are older than the given stream of another process. */
+  olderStreams(clientId: string, { authority, rank }: RankedStream): readonly ClientStream[] {
     const streams = this.#sessions.get(clientId)?.streams;
-    return streams !== undefined && streamsBy(authority, streams).length > 0;
+    if (streams === undefined) return [];
+    return streamsBy(authority, streams).filter((stream) => (this.#ranks.get(stream) ?? '') < rank);
   }
 
   /**
-   * Records whether the client has a newer stream to `authority` in another process of this broker. A superseded stream receives no
+   * Records whether a stream in another process of this broker supersedes the client's older streams. A superseded stream receives no
    * transaction checks, unless it proves to be alive by announcing its topics again.
    */
-  supersede(clientId: string, authority: string, isSuperseded: boolean): void {
+  supersede(clientId: string, newer: RankedStream, isSuperseded: boolean): void {
     const streams = this.#sessions.get(clientId)?.streams;
     if (streams === undefined) return;
-    for (const stream of streamsBy(authority, streams))
-      this.#superseded[isSuperseded ? 'add' : 'delete'](stream);
-    this.#choosePublisher(authority, streams);
+    for (const stream of this.olderStreams(clientId, newer)) {
+      const ranks = this.#supersededBy.get(stream) ?? new Set<string>();
+      ranks[isSuperseded ? 'add' : 'delete'](newer.rank);
+      if (ranks.size === 0) this.#supersededBy.delete(stream);
+      else this.#supersededBy.set(stream, ranks);
+    }
+    this.#choosePublisher(newer.authority, streams);
   }
 
   /** Records the topics that the client publishes to. Does nothing if the stream is no longer attached. */
@@ -146,7 +161,7 @@ export class SessionTable {
     const streams = this.#sessions.get(clientId)?.streams;
     if (streams?.has(stream) !== true) return;
     streams.set(stream, topics);
-    this.#superseded.delete(stream);
+    this.#supersededBy.delete(stream);
     this.#choosePublisher(stream.authority, streams);
   }
 
@@ -164,7 +179,7 @@ export class SessionTable {
     const same = streamsBy(authority, streams);
     for (const stream of same) this.publishers.remove(stream);
     const newest = same.findLast(
-      (stream) => streams.get(stream)?.length !== 0 && !this.#superseded.has(stream),
+      (stream) => streams.get(stream)?.length !== 0 && !this.#supersededBy.has(stream),
     );
     if (newest !== undefined) this.publishers.set(newest, streams.get(newest) ?? []);
   }
@@ -182,6 +197,13 @@ export class SessionTable {
     const ofUser = this.#byUser.get(user);
     ofUser?.delete(session);
     if (ofUser?.size === 0) this.#byUser.delete(user);
+  }
+
+  /** Removes a client that shut down at the monotonic time `leftMs`. Returns false, and keeps the session, if its id was used since. */
+  removeUnlessReturned(clientId: string, leftMs: number): boolean {
+    if ((this.#sessions.get(clientId)?.lastSeenMs ?? -Infinity) > leftMs) return false;
+    this.remove(clientId);
+    return true;
   }
 
   /** Closes every stream, for example because the process is stopping. */

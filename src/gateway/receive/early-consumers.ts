@@ -11,6 +11,9 @@ const entriesMax = 10_000;
 const shareEveryMs = 10_000;
 
 const earlyCall: SiblingCall<[key: string], void> = { name: 'earlyConsumer' };
+const allEarlyCall: SiblingCall<[entries: readonly (readonly [key: string, remainingMs: number])[]], void> = {
+  name: 'earlyConsumers',
+};
 
 interface Consumed {
   readonly group: string;
@@ -31,6 +34,12 @@ export class EarlyConsumers {
     this.#clock = clock;
     this.#siblings = siblings;
     siblings.serve(earlyCall, (key) => this.#remember(key));
+    siblings.serve(allEarlyCall, (entries) => {
+      for (const [key, remainingMs] of entries) this.#remember(key, remainingMs);
+    });
+    siblings.tellNewWorkers(allEarlyCall, () => [
+      [...this.#untilMs].map(([key, untilMs]) => [key, untilMs - clock.monotonicMs()] as const),
+    ]);
   }
 
   note(consumed: Consumed): void {
@@ -41,9 +50,9 @@ export class EarlyConsumers {
     if (interval() !== before) this.#siblings.tell(earlyCall, key);
   }
 
-  #remember(key: string): void {
+  #remember(key: string, forMs = rememberedMs): void {
     this.#untilMs.delete(key);
-    this.#untilMs.set(key, this.#clock.monotonicMs() + rememberedMs);
+    this.#untilMs.set(key, this.#clock.monotonicMs() + forMs);
     for (const [oldest, untilMs] of this.#untilMs) {
       if (this.#untilMs.size <= entriesMax && untilMs > this.#clock.monotonicMs()) return;
       this.#untilMs.delete(oldest);

@@ -1,3 +1,4 @@
+import { setImmediate } from 'node:timers/promises';
 import test, { type ExecutionContext } from 'ava';
 import { joinSiblings, relaySiblingCalls } from '../../../src/broker/workers/shared/siblings.ts';
 import { done, type Outcome } from '../../../src/errors/outcome.ts';
@@ -17,7 +18,7 @@ import type { OffsetCommit } from '../../../src/model/classic/queues.ts';
 import type { Diagnostics } from '../../../src/model/diagnostics.ts';
 import { FakeBackend } from '../../support/fake-backend.ts';
 import { FakeClock } from '../../support/fake-clock.ts';
-import { fakePool, linkPair } from './support.ts';
+import { fakePool, linkPair, type LinkPair } from './support.ts';
 
 const ping: SiblingCall<[], void> = { name: 'ping' };
 const authority = 'broker:8081';
@@ -30,6 +31,8 @@ interface Processes<T> {
   readonly settle: () => Promise<void>;
   /** Adds a worker that never responds. */
   readonly addStopped: () => void;
+  /** Ends the first worker, and starts its replacement. */
+  readonly restartFirst: () => T;
 }
 
 /** Connects a core and two workers. */
@@ -40,15 +43,24 @@ function processes<T extends { readonly siblings: Siblings }>(
   const [core, first, second] = [create('core'), create('first'), create('second')];
   const pool = fakePool();
   relaySiblingCalls(pool, core.siblings, clock);
-  for (const { siblings } of [first, second]) {
+  function start({ siblings }: T): LinkPair {
     const pair = linkPair();
     joinSiblings(pair.core.link, siblings);
     pool.start(pair);
+    return pair;
+  }
+  const { exit } = start(first);
+  start(second);
+  function restartFirst(): T {
+    exit();
+    const replacement = create('replacement');
+    start(replacement);
+    return replacement;
   }
   async function settle(): Promise<void> {
     for (const { siblings } of [first, second, core, first, second]) await siblings.ask(ping);
   }
-  return { core, first, second, settle, addStopped: () => pool.start(linkPair()) };
+  return { core, first, second, settle, restartFirst, addStopped: () => pool.start(linkPair()) };
 }
 
 function withSiblings<T>(create: (siblings: Siblings) => T): () => { siblings: Siblings; part: T } {
@@ -86,8 +98,9 @@ function valueOf<T>(outcome: Outcome<T>): T {
 }
 
 test('a client that reconnects to another process loses its old long polls', async (t) => {
-  const { core, first, second, settle, backend } = clientsOf();
+  const { core, first, second, settle, backend, clock } = clientsOf();
   first.part.attach('c', stream(), 'old');
+  clock.advance(1);
   const polls = [poll(first.part, 'old'), poll(core.part, 'older'), poll(second.part, 'new')];
   second.part.attach('c', stream('alias:8081'), 'alias');
   await settle();
@@ -98,8 +111,8 @@ test('a client that reconnects to another process loses its old long polls', asy
 });
 
 test('only the newest stream of a client in any process gets transaction checks', async (t) => {
-  const { first, second, settle } = clientsOf();
-  const [older, newer] = [stream(), stream()];
+  const { first, second, settle, clock } = clientsOf();
+  const [older, newer, newest] = [stream(), stream(), stream()];
   const published = async (): Promise<readonly (readonly string[])[]> => {
     await settle();
     return [first, second].map(({ part }) => part.sessions.publishers.topics);
@@ -107,13 +120,46 @@ test('only the newest stream of a client in any process gets transaction checks'
   first.part.attach('c', older, 'old');
   first.part.routeChecks('c', older, ['orders']);
   await settle();
+  clock.advance(1);
   second.part.attach('c', newer, 'new');
   t.deepEqual(await published(), [['orders'], []]);
   second.part.routeChecks('c', newer, ['orders']);
   t.deepEqual(await published(), [[], ['orders']]);
+  second.part.attach('c', newest, 'new');
+  second.part.routeChecks('c', newest, ['orders']);
+  await settle();
   second.part.detach('c', newer);
+  t.deepEqual(await published(), [[], ['orders']]);
+  second.part.detach('c', newest);
   t.deepEqual(await published(), [['orders'], []]);
 });
+
+test('one of two streams that attach to two processes at once gets transaction checks', async (t) => {
+  const { first, second, settle } = clientsOf();
+  for (const [at, { part }] of [first, second].entries()) {
+    const attached = stream();
+    part.attach('c', attached, `connection ${at}`);
+    part.routeChecks('c', attached, ['orders']);
+  }
+  await settle();
+  t.deepEqual(
+    [first, second].map(({ part }) => part.sessions.publishers.topics),
+    [[], ['orders']],
+  );
+});
+
+for (const name of ['first', 'second'] as const)
+  test(`a client that returns to the ${name} worker during its sign-off is not gone`, async (t) => {
+    const all = clientsOf();
+    all.first.part.leave('c', { connection: 'one', authority, group: 'g' });
+    all.clock.advance(500);
+    all[name].part.keepAlive('c');
+    await all.settle();
+    t.deepEqual(
+      [all.backend.gone, all.backend.cutOff, all[name].part.sessions.knows('c')],
+      [[], ['c'], true],
+    );
+  });
 
 test('a client that signs off is gone only if no other process serves another client with its id', async (t) => {
   const { first, second, settle, backend } = clientsOf();
@@ -164,6 +210,45 @@ test('every process knows the consumers that requested a topic before it existed
   }
 });
 
+test('a replacement worker knows the early consumers until they expire', async (t) => {
+  const clock = new FakeClock();
+  const { first, core, settle, restartFirst } = processes(
+    clock,
+    withSiblings((siblings) => new EarlyConsumers(clock, siblings)),
+  );
+  const consumed = { group: 'g', topic: 'later' };
+  first.part.note(consumed);
+  await settle();
+  clock.advance(119_000);
+  const { part } = restartFirst();
+  await core.siblings.ask(ping);
+  t.true(part.marked(consumed).isEarly);
+  clock.advance(1000);
+  t.is(part.marked(consumed).isEarly, undefined);
+});
+
+test('an offset query waits for a slow commit in another process while its deadline allows', async (t) => {
+  const clock = new FakeClock();
+  const backend = Object.assign(new FakeBackend([], clock), {
+    commitOffsets: () =>
+      new Promise<Outcome<string[]>>((resolve) => void clock.after(1900, () => resolve(done([])))),
+  });
+  const create = withSiblings((siblings) => new ClassicState(backend, () => undefined, siblings));
+  const { first, core } = processes(clock, create);
+  first.part.of('g0').committer.add({ group: 'g', topic: 'orders', queue: 0, offset: 7 });
+  const flushes = [2000, 5000].map(async (timeoutMs) => {
+    await core.part.flushOffsets('g0', detachedLimits(clock, timeoutMs));
+    return clock.monotonicMs();
+  });
+  while (clock.monotonicMs() < 5000) {
+    await setImmediate();
+    clock.advance(50);
+  }
+  const [hurriedMs, patientMs = 0] = await Promise.all(flushes);
+  t.is(hurriedMs, 1500);
+  t.true(patientMs >= 1900 && patientMs < 4500, String(patientMs));
+});
+
 test('an offset query waits for the commits that other processes have queued', async (t) => {
   const clock = new FakeClock();
   const stored: OffsetCommit[] = [];
@@ -177,7 +262,7 @@ test('an offset query waits for the commits that other processes have queued', a
   const { first, second } = processes(clock, create);
   const commit = { group: 'g', topic: 'orders', queue: 0, offset: 7 };
   first.part.of('g0').committer.add(commit);
-  await second.part.flushOffsets('g0');
+  await second.part.flushOffsets('g0', detachedLimits(clock, 2500));
   t.deepEqual(stored, [commit]);
 });
 
@@ -194,17 +279,41 @@ test('a resumed consume stream replaces an older one in another process, but not
   t.deepEqual(replaced, ['older']);
 });
 
+function request(openedMs: number): Parameters<FailedQueries['has']>[0] {
+  return {
+    session: { openedMs, membership: undefined },
+    command: { fields: { topic: 'orders', queueId: '0' } },
+    user: '',
+  };
+}
+
+test('after the loss of a worker, a new connection needs a successful offset query of its own', async (t) => {
+  const clock = new FakeClock();
+  const { core, second, restartFirst } = processes(
+    clock,
+    withSiblings((siblings) => new FailedQueries(clock, siblings)),
+  );
+  clock.advance(60_000);
+  const all = [core, second, restartFirst()];
+  await core.siblings.ask(ping);
+  const [older, newer, queried] = [request(0), request(60_000), request(60_000)];
+  for (const { part } of all) {
+    part.note(queried, {}, 60_000);
+    t.deepEqual(
+      [older, newer, queried].map((each) => part.has(each)),
+      [false, true, false],
+    );
+  }
+  clock.advance(15_000);
+  for (const { part } of all) t.false(part.has(newer));
+});
+
 test('a failed offset query applies to newer connections in another process', async (t) => {
   const clock = new FakeClock();
   const { first, second, settle } = processes(
     clock,
     withSiblings((siblings) => new FailedQueries(clock, siblings)),
   );
-  const request = (openedMs: number): Parameters<FailedQueries['has']>[0] => ({
-    session: { openedMs, membership: undefined },
-    command: { fields: { topic: 'orders', queueId: '0' } },
-    user: '',
-  });
   clock.advance(5000);
   first.part.note(request(0), undefined, 500);
   await settle();

@@ -45,6 +45,7 @@ export function linkPair(id = 1): LinkPair {
 /** A pool whose workers run in this process. `start` adds a worker whose side has registered its handlers. */
 export function fakePool(): Workers & { start(pair: LinkPair): void } {
   const listeners: ((worker: Worker) => void)[] = [];
+  const lossListeners: (() => void)[] = [];
   const all: Worker[] = [];
   const running = (): readonly Worker[] => all.filter(({ exited }) => !exited.aborted);
   return {
@@ -52,11 +53,13 @@ export function fakePool(): Workers & { start(pair: LinkPair): void } {
       return running();
     },
     onStart: (listener) => void listeners.push(listener),
+    onLoss: (listener) => void lossListeners.push(listener),
     notifyAll: (method, ...args) => running().forEach(({ link }) => link.notify(method, ...args)),
     askAll: (method, ...args) => Promise.all(running().map(({ link }) => link.call(method, ...args))),
     start({ worker }) {
       for (const listener of listeners) listener(worker);
       all.push(worker);
+      for (const listener of lossListeners) worker.exited.addEventListener('abort', listener);
     },
   };
 }

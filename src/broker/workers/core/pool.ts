@@ -52,6 +52,7 @@ export class WorkerPool implements Workers, AsyncDisposable {
   /** Includes the workers that are still starting. */
   readonly #processes = new Set<WorkerProcess>();
   readonly #startListeners: ((worker: Worker) => void)[] = [];
+  readonly #lossListeners: (() => void)[] = [];
   readonly #timers = new Set<Disposable>();
   #heartbeats: Disposable | undefined;
   #closed: Promise<void> | undefined;
@@ -69,6 +70,10 @@ export class WorkerPool implements Workers, AsyncDisposable {
 
   onStart(listener: (worker: Worker) => void): void {
     this.#startListeners.push(listener);
+  }
+
+  onLoss(listener: () => void): void {
+    this.#lossListeners.push(listener);
   }
 
   /** Resolves when each worker has started or failed, or after `workerTimes.firstStartMs`. */
@@ -145,6 +150,7 @@ export class WorkerPool implements Workers, AsyncDisposable {
     this.#processes.add(worker);
     exited.addEventListener('abort', () => {
       this.#processes.delete(worker);
+      this.#reportLoss(worker);
       this.workers = this.workers.filter((other) => other !== worker);
     });
     acceptStreams(worker.forwarding, acceptStream);
@@ -185,9 +191,14 @@ export class WorkerPool implements Workers, AsyncDisposable {
     this.notifyAll(heartbeat, machineMs());
     for (const worker of this.#processes) {
       worker.silentMs += heartbeatMs;
+      if (worker.silentMs === workerTimes.unresponsiveMs) this.#reportLoss(worker);
       const limitMs = this.workers.includes(worker) ? workerTimes.silentMs : workerTimes.startMs;
       if (worker.silentMs === limitMs) this.#kill(worker, `has not responded for ${limitMs / 1000} s`);
     }
+  }
+
+  #reportLoss(worker: WorkerProcess): void {
+    if (this.workers.includes(worker)) for (const listener of this.#lossListeners) listener();
   }
 
   #kill(worker: WorkerProcess, problem: string): void {

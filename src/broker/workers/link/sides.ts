@@ -15,6 +15,8 @@ export interface Workers {
   readonly workers: readonly Worker[];
   /** Calls the listener for each new worker, after the worker has registered its handlers and before it gets clients. */
   onStart(listener: (worker: Worker) => void): void;
+  /** Calls the listener whenever a worker that has started ends or becomes unresponsive. */
+  onLoss(listener: () => void): void;
   notifyAll<Args extends readonly unknown[]>(method: Method<Args, unknown>, ...args: NoInfer<Args>): void;
   /** Returns the results of the workers that respond within two seconds. */
   askAll<Args extends readonly unknown[], Result>(

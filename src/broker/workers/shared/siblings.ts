@@ -1,4 +1,4 @@
-import type { Responses, Siblings } from '../../../gateway/siblings.ts';
+import { workerLostCall, type Responses, type Siblings } from '../../../gateway/siblings.ts';
 import { waitAtMost } from '../../../runtime/background-value.ts';
 import type { Clock } from '../../../runtime/clock.ts';
 import { method, type Link } from '../link/link.ts';
@@ -26,7 +26,13 @@ export function relaySiblingCalls(pool: Workers, siblings: Siblings, clock: Cloc
     ask: (...call) => collect(clock, askWorkers(call)),
     tell: (...call) => tellWorkers(call),
   });
+  pool.onLoss(() => {
+    siblings.handle(workerLostCall.name, []);
+    siblings.tell(workerLostCall);
+    siblings.tellNewWorkers(workerLostCall, () => []);
+  });
   pool.onStart(({ link }) => {
+    for (const call of siblings.snapshot()) link.notify(run, ...call);
     link.serve(askOthers, (...call) =>
       collect(clock, [Promise.resolve(siblings.handle(...call)), ...askWorkers(call, link)]),
     );

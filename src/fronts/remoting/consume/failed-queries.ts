@@ -1,4 +1,4 @@
-import type { SiblingCall, Siblings } from '../../../gateway/api.ts';
+import { workerLostCall, type SiblingCall, type Siblings } from '../../../gateway/api.ts';
 import { responseCodes } from '../../../proto/remoting/codes.ts';
 import type { Command } from '../../../proto/remoting/command.ts';
 import type { Clock } from '../../../runtime/clock.ts';
@@ -7,6 +7,10 @@ import type { Session } from '../session.ts';
 
 /** How long a failure is remembered. It covers the client's timeout for the offset query and its next request. */
 const rememberedMs = 15_000;
+/** A client may reconnect up to this long before the core reports the loss of the client's worker. */
+const lossDelayMs = 5000;
+/** The key of a failure that applies to every client and queue. */
+const everyQuery = '*';
 const entriesMax = 100_000;
 const entriesPerConnectionMax = 256;
 const keyCharsMax = 256;
@@ -35,6 +39,8 @@ type Results = Map<string, QueryResult>;
  *
  * A client may reconnect in between, so a failure also applies to the same user's newer connections, unless heartbeats show that
  * they belong to other clients. Hosts identify nothing, because all clients behind a load balancer have the same one.
+ *
+ * Nobody knows which queries a lost gateway worker held, so its loss counts as a failure of every query.
  */
 export class FailedQueries {
   readonly #clock: Clock;
@@ -50,6 +56,11 @@ export class FailedQueries {
       const startMs = nowMs - Math.max(0, clock.wallMs() - startedAtMs);
       const result = { hasFailed: true, startMs, untilMs: nowMs + rememberedMs };
       for (const key of keys) this.#remember(this.#byClient, key, result, entriesMax);
+    });
+    siblings.serve(workerLostCall, () => {
+      const nowMs = clock.monotonicMs();
+      const result = { hasFailed: true, startMs: nowMs - lossDelayMs, untilMs: nowMs + rememberedMs };
+      this.#remember(this.#byClient, everyQuery, result, entriesMax);
     });
   }
 
@@ -73,10 +84,8 @@ export class FailedQueries {
     const own = recall(this.#clock, this.#byConnection.get(session), queue);
     if (own !== undefined) return own.hasFailed;
     const clients = session.membership === undefined ? ['any'] : ['unknown', clientOf(session)];
-    return clients.some(
-      (client) =>
-        session.openedMs >=
-        (recall(this.#clock, this.#byClient, `${user} ${client} ${queue}`)?.startMs ?? Infinity),
+    return [everyQuery, ...clients.map((client) => `${user} ${client} ${queue}`)].some(
+      (key) => session.openedMs >= (recall(this.#clock, this.#byClient, key)?.startMs ?? Infinity),
     );
   }
 
