@@ -51,11 +51,15 @@ export class ClassicConsumer {
     if (filter.kind !== 'done') return Promise.resolve(filter);
     const fromLeader = (): Promise<Outcome<PullResult>> =>
       backend.call(pull, byUser(this.#rights, { ...request, brokerGroup: this.#brokerGroup }), limits);
+    const localOrFromLeader = (
+      value: PullResult | undefined,
+    ): Outcome<PullResult> | Promise<Outcome<PullResult>> =>
+      value === undefined ? fromLeader() : done(value);
     // If this replica cannot be read, the leader's copy may be intact.
     const run = (): Promise<Outcome<PullResult>> =>
       local
         .pull?.(byUser(this.#rights, request), filters.get(filter.value).matcher)
-        ?.then((value) => (value === undefined ? fromLeader() : done(value)), fromLeader) ?? fromLeader();
+        ?.then(localOrFromLeader, fromLeader) ?? fromLeader();
     // The user may lose its rights while the pull waits (S45).
     return readWithinBudget(this.#state.clock, { records: pulledRecords, run }, limits).then(
       (outcome) => this.#check(request) ?? outcome,

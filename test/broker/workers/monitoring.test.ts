@@ -2,6 +2,7 @@
 import { connect } from 'node:net';
 import test from 'ava';
 import { pino } from 'pino';
+import { splitAddress } from '../../../src/net/address.ts';
 import { startBroker } from '../../fronts/broker.ts';
 import { freePort } from '../../support/free-port.ts';
 import { eventually } from '../../support/wait.ts';
@@ -23,7 +24,7 @@ test('metrics, discards and health include a worker, also after it was killed', 
   await shows('flotilla_gateway_workers 1');
   await flotilla.admin.createTopic({ name: 'jobs', queues: 1 });
 
-  const client = connect(Number(stompAddress.split(':')[1]), '127.0.0.1').on('error', () => undefined);
+  const client = connect(splitAddress(stompAddress).port, '127.0.0.1').on('error', () => undefined);
   t.teardown(() => client.destroy());
   client.resume();
   client.write('CONNECT\naccept-version:1.2\nhost:test\n\n\0');

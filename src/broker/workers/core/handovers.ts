@@ -56,6 +56,7 @@ export class Handovers {
   /** Lets the core serve the waiting connections, and gives the workers a moment to take those that they have been sent. */
   async close(): Promise<void> {
     this.#isClosed = true;
+    this.#sweep?.[Symbol.dispose]();
     this.#dispatch();
     for (let waitedMs = 0; this.#passing > 0 && waitedMs < handoverWaitMs; waitedMs += sweepMs)
       await delay(this.#clock, sweepMs);
