@@ -10,10 +10,10 @@ const entriesMax = 10_000;
 /** The broker's other processes learn of a renewed entry at most once in this interval. */
 const shareEveryMs = 10_000;
 
+type Entries = readonly (readonly [key: string, remainingMs: number])[];
+
 const earlyCall: SiblingCall<[key: string], void> = { name: 'earlyConsumer' };
-const allEarlyCall: SiblingCall<[entries: readonly (readonly [key: string, remainingMs: number])[]], void> = {
-  name: 'earlyConsumers',
-};
+const allEarlyCall: SiblingCall<[Entries], void> = { name: 'earlyConsumers' };
 
 interface Consumed {
   readonly group: string;
@@ -37,7 +37,7 @@ export class EarlyConsumers {
     siblings.serve(allEarlyCall, (entries) => {
       for (const [key, remainingMs] of entries) this.#remember(key, remainingMs);
     });
-    siblings.tellNewWorkers(allEarlyCall, () => [
+    siblings.tellNewWorkers(allEarlyCall, (): [Entries] => [
       [...this.#untilMs].map(([key, untilMs]) => [key, untilMs - clock.monotonicMs()] as const),
     ]);
   }

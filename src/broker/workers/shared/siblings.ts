@@ -29,7 +29,7 @@ export function relaySiblingCalls(pool: Workers, siblings: Siblings, clock: Cloc
   pool.onLoss(() => {
     siblings.handle(workerLostCall.name, []);
     siblings.tell(workerLostCall);
-    siblings.tellNewWorkers(workerLostCall, () => []);
+    siblings.tellNewWorkers(workerLostCall, (): [] => []);
   });
   pool.onStart(({ link }) => {
     for (const call of siblings.snapshot()) link.notify(run, ...call);
