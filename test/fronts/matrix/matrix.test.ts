@@ -7,14 +7,28 @@ import { collectStartGarbage } from '../../../src/net/memory/heap.ts';
 import { within } from '../../support/wait.ts';
 import { sharedByFronts } from '../../tidy/layers.ts';
 import { root } from '../../tidy/sources.ts';
-import { sharedBroker } from '../broker.ts';
+import { sharedBroker, type TestBroker } from '../broker.ts';
 import { waitMs, type Driver } from './drivers/driver.ts';
 import { Fixture } from './fixture.ts';
 import { drivers, rows } from './rows.ts';
 
 type Case = (t: ExecutionContext, fixture: Fixture, driver: Driver) => Promise<void>;
 
-const broker = sharedBroker({ hasSlowDeadlines: true, hasUsers: true, mqtt: true, amqp: true, stomp: true });
+const options = { hasSlowDeadlines: true, hasUsers: true, mqtt: true, amqp: true, stomp: true };
+const slowDeadlines = new URL('../../support/slow-deadlines.js', import.meta.url);
+// The workers inherit this variable.
+process.env['NODE_OPTIONS'] = `${process.env['NODE_OPTIONS'] ?? ''} --import=${slowDeadlines.href}`;
+
+/** The brokers on which a case runs, by the suffix of its titles. */
+type Brokers = Readonly<Record<string, () => Promise<TestBroker>>>;
+
+const inThisProcess: Brokers = { '': sharedBroker(options) };
+const allBrokers: Brokers = {
+  ...inThisProcess,
+  ...(process.platform !== 'win32' && {
+    ', with workers': sharedBroker({ ...options, sets: ['gateway.workers=2'] }),
+  }),
+};
 const newSecret = 'another-secret-of-enough-characters';
 const forbidden = Buffer.from('forbidden');
 /** Matches every error except the timeout of a wait. */
@@ -29,11 +43,17 @@ function inNextLane(run: () => Promise<void>): Promise<void> {
   return result;
 }
 
-function testEachFront(title: string, run: Case, declare: typeof test | typeof test.serial = test): void {
-  for (const row of rows)
-    declare(`${row.name}: ${title}`, (t) =>
-      inNextLane(async () => run(t, await Fixture.create(t, await broker(), row), row.driver)),
-    );
+function testEachFront(
+  title: string,
+  run: Case,
+  declare: typeof test | typeof test.serial = test,
+  brokers = allBrokers,
+): void {
+  for (const [suffix, broker] of Object.entries(brokers))
+    for (const row of rows)
+      declare(`${row.name}${suffix}: ${title}`, (t) =>
+        inNextLane(async () => run(t, await Fixture.create(t, await broker(), row), row.driver)),
+      );
 }
 
 test('every front has a row', (t) => {
@@ -186,4 +206,6 @@ testEachFront(
   'slow clients share the bytes of a large message, and all receive it',
   largeMessage,
   test.serial,
+  // The case can measure only this process's memory.
+  inThisProcess,
 );
