@@ -19,6 +19,8 @@ function sends(open: Open, connections: number, inFlight: number): Load['open'] 
     const requests: (() => Promise<number>)[] = [];
     while (requests.length < connections) {
       const client = resources.use(await open(producer));
+      // A broker closes a connection that stays silent while another cluster warms up.
+      await client.request();
       requests.push(async () => Number((await client.request()) === done));
     }
     return (ms) => repeat(requests, inFlight, (progress) => progress.ms < ms);
