@@ -80,7 +80,7 @@ const peerPortOptions = {
 
 interface Parts {
   readonly replica: Replica;
-  /** The workers come first, because they return their waiting connections to this process's fronts. */
+  readonly workers: RunningWorkers | undefined;
   readonly fronts: readonly AsyncDisposable[];
   readonly readiness: Readiness;
   readonly drain: ShutdownDrain;
@@ -182,9 +182,10 @@ export class Broker {
 
   /** Transfers leadership, finishes the requests in flight, flushes the log and closes the broker. */
   async close(): Promise<void> {
-    const { replica, fronts, readiness, stack } = this.#parts;
+    const { replica, workers, fronts, readiness, stack } = this.#parts;
     readiness.stop();
     await replica.handOver();
+    await workers?.finishHandovers();
     await Promise.all(fronts.map(async (each) => each[Symbol.asyncDispose]()));
     await stack[Symbol.asyncDispose]();
   }
@@ -361,7 +362,7 @@ async function serveClients(
   base: ProcessParts,
   parts: MemberParts,
   { gateway, authenticator, subjects, state, local, frontNotices }: GatewayParts,
-): Promise<Pick<Parts, 'fronts' | 'drain'>> {
+): Promise<Pick<Parts, 'workers' | 'fronts' | 'drain'>> {
   const { config, config$, clock, logger, logLines, stack, startup, metrics, security, admin } = base;
   const { replica, readiness, directory, router, watch, sendTimes } = parts;
   const { refusals, discards, filterLoad } = replica.store;
@@ -405,7 +406,7 @@ async function serveClients(
   });
   startup.finish(readiness, () => unroutedReason(state.mode(), replica));
   if (replica.membership === 'none') logger.info(notMember.none);
-  return { fronts, drain };
+  return { workers, fronts, drain };
 }
 
 /** The code of the workers is loaded only if the broker has some. */

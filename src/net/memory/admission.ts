@@ -3,6 +3,8 @@ import { deliveryMemory, deliveryMemoryLimits, type DeliveryMemory } from './del
 
 /** How long memory stays reserved for a consumer. Another consumer may have taken the messages that it waited for. */
 const reservationMs = 2000;
+/** How long a consumer keeps its uncharged messages while it waits for the core's confirmation. */
+const confirmationMs = 250;
 /** The size of the shared messages that are admitted in one turn of the event loop, so that a fan-out does not delay Raft. */
 const bytesPerTurn = 32 << 20;
 
@@ -51,9 +53,7 @@ export class Admission {
     if (isSmall(records)) return records;
     const shared = records.map((record) => this.#memory.buffers.deduplicate(record));
     if (this.#areHeld(shared)) await pace(sizeOf(shared));
-    // The core confirms a report within one round trip, which costs less than giving the messages back and reading them again.
-    while (this.#memory.budget.awaitsConfirmation('deliveries') && !this.#memory.isFull)
-      await this.#memory.nextChange();
+    else if (this.#needsConfirmation()) return this.#admitWhenConfirmed(shared);
     return this.admitNow(shared);
   }
 
@@ -69,6 +69,23 @@ export class Admission {
     if (this.isWaiting) this.#memory.dequeue(this);
     this.#endReservation();
     this.#state = 'closed';
+  }
+
+  #needsConfirmation(): boolean {
+    const memory = this.#memory;
+    return this.#state === 'idle' && memory.budget.awaitsConfirmation('deliveries') && !memory.isFull;
+  }
+
+  /** The core confirms a report within one round trip, which costs less than giving the messages back and reading them again. */
+  async #admitWhenConfirmed(records: readonly Buffer[]): Promise<readonly Buffer[] | undefined> {
+    let timer: NodeJS.Timeout | undefined;
+    const timeout = new Promise<'timeout'>((resolve) => {
+      timer = setTimeout(() => resolve('timeout'), confirmationMs);
+    });
+    while (this.#needsConfirmation())
+      if ((await Promise.race([this.#memory.nextChange(), timeout])) === 'timeout') break;
+    clearTimeout(timer);
+    return this.admitNow(records);
   }
 
   #areHeld(records: readonly Buffer[]): boolean {

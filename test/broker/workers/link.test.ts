@@ -61,10 +61,10 @@ test('a forwarding stream has backpressure, and a new stream replaces the old on
   const channel = channelsOn(workerSocket)();
   const first = channel.open(eventsOf('first'));
   await until(() => accepted.length === 1);
+  // The core keeps reading although the session asks for a pause.
   accepted[0]?.pause();
   let written = 1;
   while (first.write(Buffer.alloc(100_000))) written++;
-  accepted[0]?.resume();
   await until(() => events.includes('first drained'));
   channel.open(eventsOf('second')).write(Buffer.alloc(2));
   await until(() => events.includes('core 2 got 2'));
@@ -75,6 +75,31 @@ test('a forwarding stream has backpressure, and a new stream replaces the old on
   t.false(events.includes('first got 3'));
   workerSocket.destroy();
   await until(() => events.includes('core 2 ended'));
+});
+
+test('a part of a frame counts as progress of a forwarding stream', async (t) => {
+  const [coreSocket, workerSocket] = socketPair();
+  const moved = new Promise<void>((resolve) => {
+    const fail = (): void => t.fail();
+    const events = { opened: () => undefined, moved: resolve, frame: fail, drained: fail, ended: fail };
+    channelsOn(workerSocket)().open(events);
+  });
+  coreSocket.write(Buffer.from([100, 0, 0, 0, 1]));
+  await t.notThrowsAsync(moved);
+});
+
+test('of several large results that are ready together, only the first is sent', async (t) => {
+  const { core, worker } = linkPair();
+  const read = method<[], Buffer | undefined>('read');
+  const reads: ((result: Buffer) => void)[] = [];
+  worker.link.serveUnlessBacklogged(read, () => new Promise<Buffer>((resolve) => void reads.push(resolve)));
+  const results = Promise.all([1, 2, 3].map(() => core.link.call(read)));
+  await until(() => reads.length === 3);
+  for (const resolve of reads) resolve(Buffer.alloc(1 << 20));
+  t.deepEqual(
+    (await results).map((result) => result?.length),
+    [1 << 20, undefined, undefined],
+  );
 });
 
 test("a worker's view follows the core's, whenever the worker starts", async (t) => {

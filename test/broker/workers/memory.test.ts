@@ -142,6 +142,31 @@ test('a consumer that waits for a confirmation continues if the memory is freed 
   t.is((await admitted)?.length, 1);
 });
 
+test('a consumer gives its messages back if the core does not confirm in time', async (t) => {
+  const { a } = await broker();
+  a.link.exit();
+  a.deliveries.charge(messageBytes);
+  const admission = new Admission(() => t.fail(), a.deliveries);
+  t.is(await admission.admit([randomBytes(messageBytes)]), undefined);
+  t.true(admission.isWaiting);
+  admission.close();
+});
+
+test('messages that are already held or reserved do not wait for a confirmation', async (t) => {
+  const { a } = await broker();
+  a.link.exit();
+  const records = [randomBytes(messageBytes)];
+  const [first, held, reserved] = [1, 2, 3].map(() => new Admission(() => undefined, a.deliveries));
+  first?.admitNow(records);
+  reserved?.grant();
+  const admitted = Promise.all([held?.admit(records), reserved?.admit([randomBytes(messageBytes)])]);
+  const results = await Promise.race([admitted, nextTurn([])]);
+  t.deepEqual(
+    results.map((result) => result?.length),
+    [1, 1],
+  );
+});
+
 test('a process with many waiting consumers leaves an equal share to another', async (t) => {
   const { a, b, clock } = await broker();
   a.consume(60);

@@ -52,6 +52,8 @@ export interface CoreParts extends Pick<PoolOptions, 'acceptStream'> {
 export interface RunningWorkers extends AsyncDisposable {
   readonly openPort: OpenPort;
   hasPinnedClients(): boolean;
+  /** Stops passing connections to the workers. The core's fronts must still be open, because they get the waiting connections. */
+  finishHandovers(): Promise<void>;
 }
 
 /** Starts a broker's gateway workers, and shares the broker's state with them. */
@@ -91,10 +93,8 @@ export async function startWorkers(count: number, parts: CoreParts): Promise<Run
   return {
     openPort: handovers.openPort,
     hasPinnedClients: () => pool.workers.some(({ lastReport }) => lastReport.hasPinnedClients),
-    async [Symbol.asyncDispose]() {
-      await handovers.close();
-      await pool[Symbol.asyncDispose]();
-    },
+    finishHandovers: () => handovers.close(),
+    [Symbol.asyncDispose]: () => pool[Symbol.asyncDispose](),
   };
 }
 

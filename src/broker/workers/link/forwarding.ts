@@ -16,8 +16,8 @@ const headerBytes = 5;
 const unwrittenBytesMax = 1024 * 1024;
 
 /** What both ends of the socket share. */
-class Streams {
-  readonly open = new Map<number, StreamEvents>();
+class Streams<Events extends StreamEvents> {
+  readonly open = new Map<number, Events>();
   readonly #socket: Duplex;
   readonly #frames: FramedSocket;
   #isFull = false;
@@ -50,29 +50,27 @@ class Streams {
   }
 
   end(id: number): void {
-    if (this.#remove(id)) this.write(kinds.end, id);
+    if (this.open.delete(id)) this.write(kinds.end, id);
   }
 
   #ended(id: number, reason: string): void {
     const events = this.open.get(id);
-    if (this.#remove(id)) events?.ended(reason);
-  }
-
-  /** The stream may have paused the socket. */
-  #remove(id: number): boolean {
-    this.#socket.resume();
-    return this.open.delete(id);
+    this.open.delete(id);
+    events?.ended(reason);
   }
 }
 
-/** Serves a worker's streams in the core. */
+/**
+ * Serves a worker's streams in the core. The core never pauses the socket, because small requests would then wait until the worker has
+ * read all large replies. The worker limits its own pending requests.
+ */
 export function acceptStreams(socket: Duplex, accept: (stream: AcceptedStream) => StreamEvents): void {
-  const streams: Streams = new Streams(socket, (id) => {
+  const streams: Streams<StreamEvents> = new Streams(socket, (id) => {
     const events = accept({
       format: dataFormats.newest,
       write: (frame) => streams.write(kinds.data, id, frame),
-      pause: () => void (streams.open.has(id) && socket.pause()),
-      resume: () => void socket.resume(),
+      pause: () => undefined,
+      resume: () => undefined,
       refuse: () => streams.end(id),
     });
     streams.open.set(id, events);
@@ -81,7 +79,10 @@ export function acceptStreams(socket: Duplex, accept: (stream: AcceptedStream) =
 
 /** Returns a function that creates a worker's channels to its core. */
 export function channelsOn(socket: Duplex): () => Channel {
-  const streams = new Streams(socket);
+  const streams = new Streams<OpenedEvents>(socket);
+  socket.on('data', () => {
+    for (const events of streams.open.values()) events.moved();
+  });
   let lastId = 0;
   return () => {
     let current = 0;

@@ -60,7 +60,7 @@ export class Link {
   }
 
   /** Whether the other side has yet to read so much that new messages, such as a revocation, would have to wait. */
-  get isBacklogged(): boolean {
+  get #isBacklogged(): boolean {
     return this.#socket.writableLength > 0;
   }
 
@@ -72,6 +72,23 @@ export class Link {
     this.#register(name, ({ id, args }) => {
       const result = Promise.resolve().then((): unknown => Reflect.apply(handler, undefined, args));
       void (id === undefined ? result.catch(this.#onFault) : this.#respond(id, result));
+    });
+  }
+
+  /**
+   * Handles calls with large results that the caller can also get elsewhere. It responds with undefined if the link is backlogged,
+   * either when the call arrives or when its result is ready.
+   */
+  serveUnlessBacklogged<Args extends readonly unknown[], Result>(
+    { name }: Method<Args, Result | undefined>,
+    handler: (...args: Args) => Promise<NoInfer<Result> | undefined> | undefined,
+  ): void {
+    this.#register(name, ({ id, args }) => {
+      if (id === undefined) return;
+      const result = Promise.resolve().then((): unknown =>
+        this.#isBacklogged ? undefined : Reflect.apply(handler, undefined, args),
+      );
+      void this.#respond(id, result, true);
     });
   }
 
@@ -112,9 +129,11 @@ export class Link {
     for (const request of early) this.#onMessage(request);
   }
 
-  async #respond(id: number, result: Promise<unknown>): Promise<void> {
+  async #respond(id: number, result: Promise<unknown>, isDroppable = false): Promise<void> {
     try {
-      this.#send({ kind: 'result', id, value: await result });
+      const value = await result;
+      // No `await` may separate the check from the write, or all results that are ready together would pass it.
+      this.#send({ kind: 'result', id, value: isDroppable && this.#isBacklogged ? undefined : value });
     } catch (error) {
       const code = error instanceof FlotillaError ? error.code : 'INTERNAL';
       this.#send({ kind: 'error', id, code, message: toError(error).message });

@@ -62,10 +62,8 @@ export function serveLocalProcess(
     link.serve(calls.describeLog, () => replica.describeLog());
     link.serve(calls.readLog, (part) => replica.readLog(part));
     link.serve(calls.relocateArchive, (takesOver) => replica.relocateArchive(takesOver));
-    link.serve(calls.pull, (request) =>
-      link.isBacklogged
-        ? undefined
-        : pull(request, filters.get(checkFilter(request.filter, filters)).matcher),
+    link.serveUnlessBacklogged(calls.pull, (request) =>
+      pull(request, filters.get(checkFilter(request.filter, filters)).matcher),
     );
     link.serve(calls.history, (query, viewer) => history.read(query, rightsOf(viewer)));
     link.serve(calls.topicSizes, (query, viewer) => topicSizes(query, rightsOf(viewer)));
