@@ -24,7 +24,7 @@ export interface ForwardLimits extends RequestLimits {
   readonly bytes: number;
   /**
    * The maximum total size of the responses that the leader buffers because the gateway is not reading them. Above this limit,
-   * the leader delivers no messages to the gateway. @default 64 MiB
+   * receives and large reads wait at the leader. @default 64 MiB
    */
   readonly unsentBytes: number;
 }

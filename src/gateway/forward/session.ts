@@ -1,7 +1,9 @@
 import { refused, type Outcome } from '../../errors/outcome.ts';
 import { DecodeError } from '../../bytes/bytes.ts';
+import { sizeOf } from '../../bytes/shared-bytes.ts';
 import { dataFormats } from '../../model/data-formats.ts';
 import { isSmall } from '../../net/memory/admission.ts';
+import type { GiveBackRequest } from '../../store/api.ts';
 import type { BrokerGroupLeader } from '../../store/leader/leader.ts';
 import { leaseLimits } from '../../store/consumers/lease-limits.ts';
 import { operationsByCode } from '../operations/by-code.ts';
@@ -40,6 +42,20 @@ interface Held {
   cancel: (() => void) | undefined;
 }
 
+interface Forwarded {
+  readonly operation: AnyOperation;
+  readonly request: unknown;
+  readonly id: number;
+  readonly bytes: number;
+  /** The room among the unsent replies that is reserved for the result of a retry. */
+  readonly resultBytes?: number;
+}
+
+const unreadResponses = refused(
+  'OVERLOADED',
+  'the gateway is not reading responses from the leader fast enough; retry later',
+);
+
 export type SessionDeps = ForwardServiceDeps & {
   readonly limits: ForwardLimits;
   readonly stats: ForwardStats;
@@ -58,6 +74,10 @@ export class ForwardSession implements StreamEvents {
   readonly #recent = new RecentResponses();
   readonly #frames: ReplyFrames;
   readonly #unread: { readonly group: string; readonly entry: Entry }[] = [];
+  /** The requests whose results did not fit, oldest first. They run again when the gateway has read enough replies. */
+  readonly #deferred = new Map<Held, Required<Forwarded>>();
+  /** The total `resultBytes` of the retries that are running. */
+  #reservedBytes = 0;
   #entriesLeft = entriesPerTurn;
   #flushScheduled = false;
   #blocked = false;
@@ -214,11 +234,8 @@ export class ForwardSession implements StreamEvents {
     }
   }
 
-  #run(
-    leader: BrokerGroupLeader | undefined,
-    what: { operation: AnyOperation; request: unknown; id: number; bytes: number },
-  ): void {
-    const { operation, id } = what;
+  #run(leader: BrokerGroupLeader | undefined, what: Forwarded): void {
+    const { operation, id, resultBytes = 0 } = what;
     const { stats } = this.#deps;
     if (leader === undefined) {
       this.#respond(id, operation, refused('NOT_LEADER', 'this broker is not the leader of the group'));
@@ -235,14 +252,16 @@ export class ForwardSession implements StreamEvents {
       return;
     }
     const held = this.#hold(id, what);
+    this.#reservedBytes += resultBytes;
     held.cancel = leader.run(operation, what.request, (outcome) => {
       if (!this.#release(id, what, held)) return;
-      const isUnwanted =
-        outcome.kind === 'done' && this.#isFull && this.#isDroppable(operation, outcome.value);
+      this.#reservedBytes -= resultBytes;
       const clientId =
         outcome.kind === 'done' ? operation.leasesTo?.(what.request, outcome.value) : undefined;
       if (clientId !== undefined) this.#recent.add(clientId, this.#deps.clock.monotonicMs());
-      this.#respond(id, operation, isUnwanted ? this.#givenBack(leader, what, outcome.value) : outcome);
+      if (outcome.kind === 'done' && this.#isFull && this.#isDroppable(operation, outcome.value))
+        this.#defer(leader, what, outcome.value);
+      else this.#respond(id, operation, outcome);
     });
   }
 
@@ -259,19 +278,46 @@ export class ForwardSession implements StreamEvents {
     );
   }
 
-  #givenBack(
-    leader: BrokerGroupLeader,
-    { operation, request }: { operation: AnyOperation; request: unknown },
-    result: unknown,
-  ): Outcome<never> {
-    this.#deps.stats.overloaded += 1;
-    this.#deps.refusals?.count('forward');
-    for (const lease of operation.giveBack?.(request, result) ?? [])
-      leader.run(giveBackLeases, lease, () => undefined);
-    return refused(
-      'OVERLOADED',
-      'the gateway is not reading responses from the leader fast enough; retry later',
+  /**
+   * Drops a result, and queues its request for a retry. Refuses the request if only its gateway may retry it. Both wait until the
+   * leases have been given back, because a retry would otherwise recover those leases by its attempt id.
+   */
+  #defer(leader: BrokerGroupLeader, what: Forwarded, result: unknown): void {
+    const { operation, id, bytes } = what;
+    const request = operation.withoutWait?.(what.request);
+    // The minimum limits how many small requests run again at once.
+    const resultBytes = Math.max(
+      sizeOf(operation.records?.of(result) ?? []),
+      Math.ceil(this.#deps.limits.unsentBytes / entriesPerTurn),
     );
+    const held = this.#hold(id, what);
+    const refuse = (): void => {
+      this.#deferred.delete(held);
+      if (!this.#release(id, what, held)) return;
+      this.#deps.stats.overloaded += 1;
+      this.#deps.refusals?.count('forward');
+      this.#respond(id, operation, unreadResponses);
+    };
+    held.cancel = refuse;
+    giveBack(leader, operation.giveBack?.(what.request, result) ?? [], () => {
+      if (this.#held.get(id) !== held) return;
+      if (request === undefined) return refuse();
+      this.#deferred.set(held, { operation, request, id, bytes, resultBytes });
+      this.#schedule();
+    });
+  }
+
+  /** Runs as many deferred requests as have room for their results. */
+  #retryDeferred(): void {
+    if (this.#deferred.size === 0) return;
+    let roomBytes = this.#deps.limits.unsentBytes - this.#frames.bytes - this.#reservedBytes;
+    for (const [held, what] of this.#deferred) {
+      if (roomBytes <= 0) return;
+      roomBytes -= what.resultBytes;
+      this.#deferred.delete(held);
+      this.#release(what.id, what, held);
+      this.#run(this.#leader(this.#deps.groupName), what);
+    }
   }
 
   #respond(id: number, operation: AnyOperation, outcome: Outcome<unknown>): void {
@@ -311,9 +357,21 @@ export class ForwardSession implements StreamEvents {
     if (this.#ended) return;
     while (!this.#blocked) {
       const frame = this.#frames.take();
-      if (frame === undefined) return;
+      if (frame === undefined) break;
       this.#blocked = !this.#stream.write(frame);
     }
-    this.#stream.pause();
+    if (this.#blocked) this.#stream.pause();
+    this.#retryDeferred();
   }
+}
+
+/** Gives back leases, and calls `then` when each of them has an outcome. */
+function giveBack(leader: BrokerGroupLeader, leases: readonly GiveBackRequest[], then: () => void): void {
+  let left = leases.length;
+  if (left === 0) then();
+  for (const lease of leases)
+    leader.run(giveBackLeases, lease, () => {
+      left -= 1;
+      if (left === 0) then();
+    });
 }

@@ -126,6 +126,7 @@ export const pull: Operation<ByUser<Placed<PullRequest>>, PullResult> = {
   }),
   extraBytes: ({ filter }) => filter.expression.length,
   forRetry: (request, elapsedMs) => ({ ...request, pollMs: whole(request.pollMs - elapsedMs) }),
+  withoutWait: (request) => ({ ...request, pollMs: 0 }),
   run: ({ classic }, request, reply) => classic.pulls.pull(request, reply),
 };
 

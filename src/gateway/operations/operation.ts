@@ -240,6 +240,11 @@ export interface Operation<Req, Res> extends LeaderRequest<Req, Res> {
    */
   forRetry?(request: Req, elapsedMs: number): Req;
   /**
+   * Returns the request with which the leader retries a long poll whose result it has dropped, because the gateway was not reading
+   * responses fast enough. The retry must not wait for messages. Returns undefined if only the gateway may retry the request.
+   */
+  withoutWait?(request: Req): Req | undefined;
+  /**
    * Interprets the refusal of a retry when an earlier attempt may have taken effect. Returns the request's overall outcome if the
    * error `code` reveals it, and otherwise undefined. For example, if a retried topic deletion gets TOPIC_NOT_FOUND, the deletion
    * has succeeded.

@@ -65,6 +65,7 @@ export const readMessages: Operation<ByUser<ReadMessagesRequest>, ReadMessagesRe
   }),
   extraBytes: ({ filter, positions }) => filter.expression.length + positions.length * 64,
   forRetry: (request, elapsedMs) => ({ ...request, pollMs: whole(request.pollMs - elapsedMs) }),
+  withoutWait: (request) => ({ ...request, pollMs: 0 }),
   run: ({ messageReads }, request, reply) => messageReads.read(request, reply),
 };
 

@@ -167,6 +167,8 @@ export const receive: Operation<ReceiveRequest, readonly Delivery[]> = {
     pollMs: whole(request.pollMs - elapsedMs),
     ...(request.issuedMs !== undefined && { issuedMs: request.issuedMs + Math.max(1, whole(elapsedMs)) }),
   }),
+  // A hosted consumer's retry needs a new `issuedMs`, or the leader would treat it as a late copy (S63).
+  withoutWait: (request) => (request.issuedMs === undefined ? { ...request, pollMs: 0 } : undefined),
   run: ({ receives }, request, reply) => receives.receive(request, reply),
 };
 

@@ -1,13 +1,23 @@
+import { setImmediate } from 'node:timers/promises';
 import test, { type ExecutionContext } from 'ava';
+import type { Writer } from '../../../src/bytes/bytes.ts';
 import { sizeOf } from '../../../src/bytes/shared-bytes.ts';
 import { done, refused } from '../../../src/errors/outcome.ts';
-import { FramePacker, readEntries, replyCode, whoLeadsCode } from '../../../src/gateway/forward/frames.ts';
+import {
+  FramePacker,
+  noticeCode,
+  readEntries,
+  replyCode,
+  whoLeadsCode,
+} from '../../../src/gateway/forward/frames.ts';
 import { ForwardSession } from '../../../src/gateway/forward/session.ts';
 import type { AcceptedStream } from '../../../src/gateway/forward/streams.ts';
 import { readMessages } from '../../../src/gateway/operations/read.ts';
 import { Refusals } from '../../../src/metrics/refusals.ts';
 import { dataFormats } from '../../../src/model/data-formats.ts';
 import { systemClock } from '../../../src/runtime/clock.ts';
+import type { ReceiveRequest } from '../../../src/store/api.ts';
+import { FakeClock } from '../../support/fake-clock.ts';
 import { FakeLeader } from './fake-leader.ts';
 import { FakeBroker, FakeView, groupInfo, receiveOf, sendOf, until, within } from './harness.ts';
 import { receive } from '../../../src/gateway/operations/receive.ts';
@@ -41,7 +51,7 @@ class LazyGateway implements AcceptedStream {
   }
 }
 
-test('messages for a gateway that does not read its replies are given back, not buffered', async (t) => {
+test('messages for a gateway that does not read its replies are given back, and delivered when it reads again', async (t) => {
   const leader = new FakeLeader();
   const gateway = new LazyGateway();
   const session = new ForwardSession(gateway, {
@@ -74,13 +84,75 @@ test('messages for a gateway that does not read its replies are given back, not 
   gateway.lazy = false;
   session.drained();
   await until(() => gateway.replies().size === polls + 1, 'all calls have a response');
-  const refusedOnes = [...gateway.replies().values()].filter((code) => code === replyCode.refused);
-  t.is(refusedOnes.length, leader.changes.length, 'each is refused');
+  t.deepEqual(new Set(gateway.replies().values()), new Set([replyCode.done]));
+  t.is(leader.receives.length, polls + leader.changes.length, 'each is retried');
 });
 
-for (const { format, copies, served } of [
-  { format: dataFormats.sharedReplies, copies: 1, served: 50 },
-  { format: dataFormats.sharedReplies - 1, copies: 4, served: 4 },
+/** Starts three receives, of which only the first has room for its result. The leader holds back the others' give-backs. */
+function overflow(request: ReceiveRequest) {
+  const leader = Object.assign(new FakeLeader(), { held: true });
+  const gateway = Object.assign(new LazyGateway(), { lazy: false, format: dataFormats.newest });
+  const clock = new FakeClock();
+  const session = new ForwardSession(gateway, {
+    clock,
+    groupName: 'g0',
+    localLeader: () => leader,
+    leaderHint: () => ({ leader: 'a', term: 1 }),
+    limits: { requests: 1000, bytes: 1 << 20, unsentBytes: 1 },
+    stats: { streams: 0, requests: 0, overloaded: 0, malformed: 0 },
+  });
+  const packer = new FramePacker('g0');
+  const write = (code: number, id: number, body: (writer: Writer) => unknown): void => {
+    const entry = packer.begin(code, id);
+    body(entry.writer);
+    packer.end(entry);
+    session.frame(packer.take() ?? Buffer.alloc(0));
+  };
+  for (const id of [1, 2, 3])
+    write(receive.code, id, (writer) => receive.request.write(writer, request, dataFormats.newest));
+  leader.deliver('t');
+  return {
+    leader,
+    session,
+    cancel: (id: number) => write(noticeCode.cancelReceive, 0, (writer) => writer.u32(id)),
+    async replies(): Promise<(number | undefined)[]> {
+      for (let turn = 0; turn < 5; turn += 1) {
+        clock.advance(1);
+        await setImmediate();
+      }
+      return [1, 2, 3].map((id) => gateway.replies().get(id));
+    },
+  };
+}
+
+test('a dropped receive is retried without a long poll after its give-back, unless it was cancelled', async (t) => {
+  const { leader, cancel, replies } = overflow(receiveOf('t', 1000));
+  cancel(2);
+  t.deepEqual(await replies(), [replyCode.done, replyCode.refused, undefined]);
+  t.is(leader.receives.length, 3);
+  leader.release();
+  t.deepEqual(await replies(), [replyCode.done, replyCode.refused, replyCode.done]);
+  t.deepEqual(leader.receives.slice(3), [receiveOf('t', 0)]);
+});
+
+test('a dropped receive is not retried after its stream has ended', async (t) => {
+  const { leader, session, replies } = overflow(receiveOf('t', 1000));
+  session.ended();
+  leader.release();
+  await replies();
+  t.is(leader.receives.length, 3);
+});
+
+test("a hosted consumer's dropped receive is refused after its give-back", async (t) => {
+  const { leader, replies } = overflow({ ...receiveOf('t', 1000), issuedMs: 1 });
+  t.deepEqual(await replies(), [replyCode.done, undefined, undefined]);
+  leader.release();
+  t.deepEqual(await replies(), [replyCode.done, replyCode.refused, replyCode.refused]);
+});
+
+for (const { format, copies } of [
+  { format: dataFormats.sharedReplies, copies: 1 },
+  { format: dataFormats.sharedReplies - 1, copies: 50 },
 ])
   test(`50 reads of a large message cost ${copies} times its size for a gateway of format ${format}`, async (t) => {
     const record = Buffer.alloc(300_000, 'message');
@@ -121,7 +193,7 @@ for (const { format, copies, served } of [
         )
           intact += 1;
       });
-    t.is(intact, served);
+    t.is(intact, 50);
   });
 
 test('calls to a broker group without a leader leave room for those to others', async (t: ExecutionContext) => {
