@@ -3,7 +3,9 @@ import test, { type ExecutionContext } from 'ava';
 import { joinSiblings, relaySiblingCalls } from '../../../src/broker/workers/shared/siblings.ts';
 import { done, type Outcome } from '../../../src/errors/outcome.ts';
 import { ResumableStreams } from '../../../src/fronts/native/consume/resumable-streams.ts';
+import type { BrokerCall } from '../../../src/fronts/remoting/call.ts';
 import { FailedQueries } from '../../../src/fronts/remoting/consume/failed-queries.ts';
+import { queryOffset } from '../../../src/fronts/remoting/consume/offsets.ts';
 import { detachedLimits } from '../../../src/gateway/call-limits.ts';
 import type { Caller } from '../../../src/gateway/caller.ts';
 import { CancelSignal } from '../../../src/gateway/cancel-signal.ts';
@@ -321,6 +323,35 @@ test('a failed offset query applies to newer connections in another process', as
     [499, 501].map((openedMs) => second.part.has(request(openedMs))),
     [false, true],
   );
+});
+
+test('a slow offset query applies to newer connections in another process before it has failed', async (t) => {
+  const clock = new FakeClock();
+  const { first, second, settle } = processes(
+    clock,
+    withSiblings((siblings) => new FailedQueries(clock, siblings)),
+  );
+  const refusals = async (): Promise<boolean[]> => {
+    clock.advance(2000);
+    await settle();
+    return [request(-1), request(clock.monotonicMs())].map((each) => second.part.has(each));
+  };
+  const query = (offset: () => Promise<Outcome<number>>): Promise<unknown> => {
+    const fields = { consumerGroup: 'g', ...request(0).command.fields };
+    const call = {
+      ...request(0),
+      command: { fields },
+      caller: { clock, user: '' },
+      classic: { consumer: { offset } },
+      front: { failedQueries: first.part },
+    };
+    // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- the handler uses only these parts
+    return queryOffset(call as unknown as BrokerCall);
+  };
+  await query(() => Promise.resolve(done(7)));
+  t.deepEqual(await refusals(), [false, false]);
+  void query(() => new Promise(() => undefined));
+  t.deepEqual(await refusals(), [false, true]);
 });
 
 interface Served {

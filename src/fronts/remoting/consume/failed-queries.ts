@@ -9,6 +9,11 @@ import type { Session } from '../session.ts';
 const rememberedMs = 15_000;
 /** A client may reconnect up to this long before the core reports the loss of the client's worker. */
 const lossDelayMs = 5000;
+/**
+ * Clients time out after 5 s, and the core reports a stalled worker after 2 s. That report is in time only for a query that was
+ * younger than 3 s when the stall began.
+ */
+const slowQueryMs = 2000;
 /** The key of a failure that applies to every client and queue. */
 const everyQuery = '*';
 const entriesMax = 100_000;
@@ -40,7 +45,8 @@ type Results = Map<string, QueryResult>;
  * A client may reconnect in between, so a failure also applies to the same user's newer connections, unless heartbeats show that
  * they belong to other clients. Hosts identify nothing, because all clients behind a load balancer have the same one.
  *
- * Nobody knows which queries a lost gateway worker held, so its loss counts as a failure of every query.
+ * Nobody knows which queries a lost gateway worker held, so its loss counts as a failure of every query. A slow query counts as
+ * failed in the broker's other processes, because its own process could stall just before the client times out.
  */
 export class FailedQueries {
   readonly #clock: Clock;
@@ -64,8 +70,15 @@ export class FailedQueries {
     });
   }
 
+  /** Reports a query to the other processes if it is slow. Dispose of the result when the query has ended. */
+  watch(request: Request): Disposable {
+    const startMs = this.#clock.monotonicMs();
+    return this.#clock.after(slowQueryMs, () => this.#share(keysOf(request), startMs));
+  }
+
   /** Records the response to an offset query. Undefined means that the query got no response. */
-  note({ session, command, user }: Request, response: Response | undefined, startMs: number): void {
+  note(request: Request, response: Response | undefined, startMs: number): void {
+    const { session, command, user } = request;
     const hasFailed = isFailure(response);
     const result = { hasFailed, startMs, untilMs: this.#clock.monotonicMs() + rememberedMs };
     const queue = queueOf(command);
@@ -74,8 +87,12 @@ export class FailedQueries {
     this.#remember(own, queue, result, entriesPerConnectionMax);
     // Without authentication, all clients are one user. Only a timeout then outlives its connection, because no client can cause one.
     if (!hasFailed || user === undefined || (user === '' && response !== undefined)) return;
-    const keys = ['any', clientOf(session)].map((client) => `${bounded(user)} ${client} ${queue}`);
+    const keys = keysOf(request);
     for (const key of keys) this.#remember(this.#byClient, key, result, entriesMax);
+    this.#share(keys, startMs);
+  }
+
+  #share(keys: readonly string[], startMs: number): void {
     this.#siblings.tell(failedCall, keys, this.#clock.wallMs() - (this.#clock.monotonicMs() - startMs));
   }
 
@@ -110,6 +127,10 @@ function isFailure(response: Response | undefined): boolean {
 /** Returns a copy, because a substring would keep the whole request header in memory. */
 function bounded(text: string): string {
   return Buffer.from(text.slice(0, keyCharsMax)).toString();
+}
+
+function keysOf({ session, command, user = '' }: Request): string[] {
+  return ['any', clientOf(session)].map((client) => `${bounded(user)} ${client} ${queueOf(command)}`);
 }
 
 function queueOf({ fields }: Request['command']): string {

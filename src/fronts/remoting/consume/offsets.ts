@@ -27,8 +27,10 @@ export function readGroupQueue(fields: Fields): GroupQueue {
  * Serves QUERY_CONSUMER_OFFSET. A passing fault gets no response at all, because the Java 4.x client takes every error code to
  * mean that the consumer group is new. After a timeout, it asks again at its next rebalance.
  */
-export async function queryOffset({ command, classic, caller }: BrokerCall): Promise<Response | undefined> {
+export async function queryOffset(call: BrokerCall): Promise<Response | undefined> {
+  const { command, classic, caller, session, front } = call;
   const queue = readGroupQueue(command.fields);
+  using _watch = front.failedQueries.watch({ session, command, user: caller.user });
   const limits = detachedLimits(caller.clock, command.language === 'GO' ? holdMs : queryHoldMs);
   const found = queue.group === '' ? undefined : await classic.consumer.offset(queue, limits);
   if (found !== undefined && found.kind !== 'done')
