@@ -96,3 +96,17 @@ test('an entry holds at most worksPerEntry requests, and more than two entries o
   t.is(queue.gather(Infinity)?.recordCount, worksPerEntry);
   t.true(queue.hasWork);
 });
+
+test('combined sends that fit in one entry are no congestion, and do not delay the request behind them', (t) => {
+  const queue = emptyQueue(Infinity);
+  const emit: Work['emit'] = (draft) => {
+    draft.recordCount += 1;
+    draft.bytes += 1;
+    return true;
+  };
+  for (let count = 0; count < 4; count++)
+    queue.submit({ ...large, emit, sends: worksPerEntry, split: () => t.fail('the sends fit') });
+  queue.submit({ ...large, emit });
+  t.false(queue.isCongested);
+  t.is(queue.gather(Infinity)?.recordCount, 5);
+});

@@ -163,7 +163,10 @@ export class WorkQueue {
   get partsInFlight(): readonly (readonly Buffer[])[] {
     return this.#flights.map(({ parts }) => parts);
   }
-  /** Whether more requests are waiting or in flight than two log entries hold. The backlog does not count, as it delays only sends. */
+  /**
+   * Whether more requests are waiting or in flight than two log entries hold. The backlog does not count, as it delays only sends.
+   * Combined sends count once, because they take one of an entry's `worksPerEntry` places.
+   */
   get isCongested(): boolean {
     const waiting = this.#waiting.length - this.#head;
     return this.#flights.reduce((sum, { works }) => sum + works.length, waiting) > 2 * worksPerEntry;
