@@ -1,5 +1,6 @@
 import { once } from 'node:events';
 import { connect, type Socket } from 'node:net';
+import { setImmediate } from 'node:timers/promises';
 import { connect as connectTls } from 'node:tls';
 import test, { type ExecutionContext } from 'ava';
 import { Handovers, handoverWaitMs, type Recipient } from '../../../src/broker/workers/core/handovers.ts';
@@ -115,4 +116,41 @@ test('a stopping broker serves the connections that are waiting for a worker', a
   await handovers.close();
   await until(() => served.length > 0);
   t.deepEqual(served, ['one-way']);
+});
+
+/** Starts to close the handovers while a worker has been sent a connection, but has not confirmed it. */
+async function closeWhilePassing(t: ExecutionContext) {
+  const parts = await setUp(t, 1);
+  const [worker = new FakeWorker()] = parts.workers;
+  worker.isReading = false;
+  parts.send('a');
+  await until(() => worker.passed.length > 0);
+  let isClosed = false;
+  void parts.handovers.close().then(() => void (isClosed = true));
+  async function isClosedAfter(ms: number): Promise<boolean> {
+    for (let left = ms; left > 0; left -= 100) {
+      parts.clock.advance(100);
+      await setImmediate();
+    }
+    return isClosed;
+  }
+  return { ...parts, worker, isClosedAfter };
+}
+
+for (const isTaken of [true, false])
+  test(`a stopping broker waits for a handover that ${isTaken ? 'succeeds' : 'fails, and serves its connection'}`, async (t) => {
+    const { worker, served, send, isClosedAfter } = await closeWhilePassing(t);
+    t.false(await isClosedAfter(handoverWaitMs / 2));
+    const { onEnd } = worker;
+    worker.onEnd = undefined;
+    onEnd?.(isTaken);
+    t.true(await isClosedAfter(100));
+    send('b');
+    await until(() => served.includes('b'));
+    t.deepEqual([served, worker.heads], [isTaken ? ['b'] : ['a', 'b'], 'a']);
+  });
+
+test('a stalled worker delays a stopping broker for a limited time', async (t) => {
+  const { isClosedAfter } = await closeWhilePassing(t);
+  t.true(await isClosedAfter(handoverWaitMs));
 });

@@ -11,7 +11,7 @@ import { tempDir } from '../../support/temp-dir.ts';
 
 const { unresponsiveMs, silentMs, backoff } = workerTimes;
 
-test('a silent worker gets no clients, and is then killed and restarted', async (t) => {
+test('a silent worker is reported as lost, gets no clients, and is then killed and restarted', async (t) => {
   const members = [{ name: 'a', clientAddress: '127.0.0.1:1', peerAddress: '127.0.0.1:2' }];
   const flags = { cluster: 'c', group: 'g0', name: 'a', dataDir: tempDir(t), members };
   const config = resolveBrokerConfig({ env: {}, flags, sets: [] });
@@ -31,18 +31,26 @@ test('a silent worker gets no clients, and is then killed and restarted', async 
     }),
     acceptStream: () => t.fail('nothing is forwarded'),
   });
+  let losses = 0;
+  pool.onLoss(() => void (losses += 1));
   await pool.start();
   const [worker = t.fail(lines.join())] = pool.available;
   // The worker's reports cannot arrive while the clock advances.
-  clock.advance(unresponsiveMs);
+  clock.advance(unresponsiveMs / 2);
+  t.is(losses, 0);
+  clock.advance(unresponsiveMs / 2);
   t.deepEqual(pool.available, []);
+  t.is(losses, 1);
   const asked = pool.askAll(method<[], number>('unknown'));
   clock.advance(silentMs - unresponsiveMs);
   t.deepEqual(await asked, []);
+  t.is(losses, 1, 'a stall is reported once');
   await once(worker.exited, 'abort');
+  t.is(losses, 2);
   t.regex(lines.at(-1) ?? '', new RegExp(`"cause":"SIGKILL","restartInMs":${backoff.firstMs},`));
 
   clock.advance(backoff.firstMs + workerTimes.startMs);
   await until(() => pool.restarts === 2);
   t.regex(lines.at(-2) ?? '', /has not responded for 60 s/, 'a worker that hangs while it starts');
+  t.is(losses, 2, 'a worker that never started had no clients');
 });
