@@ -8,6 +8,7 @@ import { FlotillaError } from '../src/errors/flotilla-error.ts';
 import { cases } from './cases/all.ts';
 import { cores, coresLoadNames } from './cases/cores.ts';
 import { loads } from './overload/loads.ts';
+import { comparedLoads } from './rocketmq/loads.ts';
 import { rocketMqSetups, type RocketMqSetup } from './rocketmq/rocketmq-cluster.ts';
 import type { BenchCase, CaseContext } from './support/case.ts';
 import { killStarted } from './support/child.ts';
@@ -65,10 +66,9 @@ const program = new Command('bench')
     new Option('--rocketmq-setup <name>', 'compare with only this RocketMQ setup').choices(rocketMqSetups),
   )
   .addOption(
-    new Option('--loads <names...>', 'run only these loads of the overload and cores cases').choices([
-      ...Object.keys(loads),
-      ...coresLoadNames,
-    ]),
+    new Option('--loads <names...>', 'run only these loads of overload, cores, classic and rocketmq').choices(
+      [...new Set([...Object.keys(loads), ...coresLoadNames, ...comparedLoads.map(({ name }) => name)])],
+    ),
   )
   .addOption(
     new Option('--factors <list>', 'what the overload case offers, as multiples of the capacity')

@@ -24,11 +24,11 @@ export const classic: BenchCase = {
   title: 'the official Java clients, classic 5.5.0 and gRPC 5.2.0, 1 KiB (needs Java and Maven)',
   onDemand: true,
   skipsWarmUp: true,
-  async run(rig, { log, backlogBytes }) {
+  async run(rig, { log, backlogBytes, loads }) {
     await using jvm = await officialLoad(rig.cluster.namesrvAddresses.join(';'));
     const ours = await flotillaRunner(rig, jvm, { measureMs: rig.measureMs, backlogBytes, log });
     const results: CaseResult[] = [];
-    for (const load of comparedLoads) {
+    for (const load of chosenLoads(loads)) {
       const alternating = load === denseTopic ? [load, hundredthTopic] : [load];
       for (const one of alternating) {
         log(`  ${one.title}`);
@@ -54,11 +54,11 @@ export const rocketmq: BenchCase = {
     'the official Java clients, in turns with RocketMQ 5.5.0 with DLedger, no fsync (needs Java and Maven)',
   onDemand: true,
   skipsWarmUp: true,
-  async run(rig, { log, backlogBytes, rocketMqSetups }) {
+  async run(rig, { log, backlogBytes, rocketMqSetups, loads }) {
     const plan = { measureMs: rig.measureMs, backlogBytes, log };
     await using ourJvm = await officialLoad(rig.cluster.namesrvAddresses.join(';'));
     const ours = await flotillaRunner(rig, ourJvm, plan);
-    const rows = comparedLoads.map((load) => ({ load, bySetup: new Map<string, Turns>() }));
+    const rows = chosenLoads(loads).map((load) => ({ load, bySetup: new Map<string, Turns>() }));
     for (const setup of rocketMqSetups) {
       log(`  starting RocketMQ (${setup})`);
       await using peer = await RocketMqCluster.start(setup);
@@ -78,6 +78,10 @@ export const rocketmq: BenchCase = {
     return rows.map(({ load, bySetup }) => compareWithFaster(load, bySetup));
   },
 };
+
+function chosenLoads(names: readonly string[] | undefined): readonly Load[] {
+  return comparedLoads.filter(({ name }) => names?.includes(name) !== false);
+}
 
 async function flotillaRunner({ cluster }: Rig, jvm: Jvm, plan: Plan): Promise<LoadRunner> {
   const runner = new LoadRunner('Flotilla', jvm, [...cluster.brokers, ...cluster.namesrvs], plan);

@@ -17,7 +17,7 @@ export interface CaseContext {
   readonly backlogBytes: number;
   /** The RocketMQ setups to compare with. */
   readonly rocketMqSetups: readonly RocketMqSetup[];
-  /** The names of the loads that the overload and cores cases run. Undefined selects all. */
+  /** The names of the loads that the overload, cores, classic and rocketmq cases run. Undefined selects all. */
   readonly loads: readonly string[] | undefined;
   /** What the overload case offers, as ascending multiples of the capacity. */
   readonly factors: readonly number[];
