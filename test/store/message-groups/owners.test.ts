@@ -270,3 +270,16 @@ test('a late copy of a receive leaves the handles of its retry valid', async (t)
   await send('a2');
   t.like(retry.outcomes, [{ kind: 'done', value: [{ attempt: 1 }] }]);
 });
+
+test('a late copy of a receive is refused while its retry waits for messages', async (t) => {
+  const { world, send } = await setUp(t);
+  const issue = (issuedMs: number) => {
+    const request = requestOf('A', { attemptId: 'A.1', issuedMs, isDrain: false, pollMs: 1000 });
+    return world.issue<readonly Delivery[]>((reply) => world.leader.receives.receive(request, reply));
+  };
+  const retry = issue(2);
+  await world.settle();
+  t.like(issue(1).outcomes, [{ kind: 'unknown' }]);
+  await send('a1');
+  t.like(retry.outcomes, [{ kind: 'done', value: [{ attempt: 1 }] }]);
+});

@@ -130,7 +130,7 @@ export class ReceiveProcessor {
     if (admitted === undefined) return () => undefined;
     const { request, receives, filter, deadlineMs } = admitted;
     const retryQueues = this.#picker.retryQueuesOf(request, receives.topic);
-    if (!this.#isNewest(request) && (retryQueues.length > 0 || receives.hasAttempt(request.attemptId))) {
+    if (!this.#isNewest(request) && (retryQueues.length > 0 || this.#isInProgress(receives, request))) {
       reply(lateCopy);
       return () => undefined;
     }
@@ -200,11 +200,16 @@ export class ReceiveProcessor {
     reply(done(null));
   }
 
-  /** Validates a receive or peek and returns its `GroupReceives`. If the request is refused, sends the reply and returns undefined. */
   #isNewest({ clientId, issuedMs }: ReceiveRequest): boolean {
     return issuedMs === undefined || this.#context.clients.recordIssue(clientId, issuedMs);
   }
 
+  /** Whether another copy of this receive is waiting for messages or leasing them. */
+  #isInProgress(receives: GroupReceives, { attemptId }: ReceiveRequest): boolean {
+    return receives.hasAttempt(attemptId) || this.#table.ofAttempt(receives, attemptId).length > 0;
+  }
+
+  /** Validates a receive or peek and returns its `GroupReceives`. If the request is refused, sends the reply and returns undefined. */
   #admit(request: ReceiveRequest, reply: Reply<never>): Admitted | undefined {
     const topic = this.#context.state.topics.get(request.topic);
     if (topic === undefined) {
