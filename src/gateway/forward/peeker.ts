@@ -67,7 +67,8 @@ export class Peeker {
     holders: Holders,
     limits: CallLimits,
   ): Promise<Outcome<readonly Delivery[]>> {
-    const endMs = this.#clock.monotonicMs() + request.pollMs;
+    const startMs = this.#clock.monotonicMs();
+    const endMs = startMs + request.pollMs;
     const groups = this.#inTurn(holders.groups, request.attemptId);
     let place = await this.#peekOnce(request, { ...holders, groups }, limits);
     // A drain ends only when no broker group reports messages.
@@ -84,7 +85,7 @@ export class Peeker {
         place = found.value;
       }
       const taken = await this.#take(
-        request,
+        reissued(request, this.#clock.monotonicMs() - startMs),
         { ...place, pollMs: Math.min(place.pollMs, remainingMs) },
         limits,
       );
@@ -206,6 +207,12 @@ export class Peeker {
     const wanted = { ...request, pollMs: Math.max(0, pollMs) };
     return this.#calls.call({ operation: receive, request: wanted, topic: request.topic, group }, limits);
   }
+}
+
+/** Advances `issuedMs`, so that the leader does not mistake a request for a late copy of one that was retried before it (S63). */
+function reissued(request: ReceiveRequest, elapsedMs: number): ReceiveRequest {
+  const { issuedMs } = request;
+  return issuedMs === undefined ? request : { ...request, issuedMs: issuedMs + Math.floor(elapsedMs) };
 }
 
 /**
