@@ -16,6 +16,7 @@ interface SiblingTransport {
   /** Never rejects. */
   ask(name: string, args: readonly unknown[]): Promise<Responses<unknown>>;
   tell(name: string, args: readonly unknown[]): void;
+  machineMs(): number;
 }
 
 /**
@@ -38,6 +39,11 @@ export class Siblings {
 
   get exist(): boolean {
     return this.#transport !== undefined;
+  }
+
+  /** Returns a monotonic time that all processes of this broker share. It is always 0 if there are no others. */
+  machineMs(): number {
+    return this.#transport?.machineMs() ?? 0;
   }
 
   connect(transport: SiblingTransport): void {

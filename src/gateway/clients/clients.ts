@@ -36,7 +36,7 @@ interface ClientsOptions extends ClientLimits {
 const reportEveryMs = 5000;
 
 const leaveCall: SiblingCall<[clientId: string, origin: ClientOrigin], boolean> = { name: 'clientLeaves' };
-/** The time is a wall-clock time, because each process has its own monotonic clock. */
+/** The time is a `Siblings.machineMs`. */
 const goneCall: SiblingCall<[clientId: string, leftAtMs: number], boolean> = { name: 'clientGone' };
 const hasOlderCall: SiblingCall<[clientId: string, stream: RankedStream], boolean> = {
   name: 'hasOlderStream',
@@ -91,7 +91,7 @@ export class Clients {
     this.#siblings = siblings;
     siblings.serve(leaveCall, (clientId, origin) => this.#leaveHere(clientId, origin));
     siblings.serve(goneCall, (clientId, leftAtMs) => {
-      const agoMs = Math.max(0, backend.clock.wallMs() - leftAtMs);
+      const agoMs = siblings.machineMs() - leftAtMs;
       return this.sessions.removeUnlessReturned(clientId, backend.clock.monotonicMs() - agoMs);
     });
     siblings.serve(hasOlderCall, (...args) => this.sessions.olderStreams(...args).length > 0);
@@ -126,8 +126,7 @@ export class Clients {
   }
 
   async #leaveEverywhere(clientId: string, origin: ClientOrigin, isSharedHere: boolean): Promise<void> {
-    const { clock } = this.#backend;
-    const [leftMs, leftAtMs] = [clock.monotonicMs(), clock.wallMs()];
+    const [leftMs, leftAtMs] = [this.#backend.clock.monotonicMs(), this.#siblings.machineMs()];
     const shared = await this.#siblings.ask(leaveCall, clientId, origin);
     if (isSharedHere || !shared.isComplete || shared.results.includes(true))
       return this.#reportLeft(clientId, true);
@@ -168,7 +167,7 @@ export class Clients {
   attach(clientId: string, stream: ClientStream, connection: string): void {
     this.#attachCount += 1;
     // The connection and the count order the streams that attach in the same millisecond.
-    const rank = `${this.#backend.clock.wallMs().toFixed(0).padStart(16, '0')} ${connection} ${this.#attachCount}`;
+    const rank = `${this.#siblings.machineMs().toFixed(0).padStart(16, '0')} ${connection} ${this.#attachCount}`;
     const isKnownHere = this.sessions.attach(clientId, stream, rank);
     if (isKnownHere) this.#reconnected(clientId, connection);
     if (!this.#siblings.exist) return;

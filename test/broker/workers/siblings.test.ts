@@ -44,10 +44,11 @@ function processes<T extends { readonly siblings: Siblings }>(
 ): Processes<T> {
   const [core, first, second] = [create('core'), create('first'), create('second')];
   const pool = fakePool();
-  relaySiblingCalls(pool, core.siblings, clock);
+  const machineMs = (): number => clock.monotonicMs();
+  relaySiblingCalls(pool, core.siblings, clock, machineMs);
   function start({ siblings }: T): LinkPair {
     const pair = linkPair();
-    joinSiblings(pair.core.link, siblings);
+    joinSiblings(pair.core.link, siblings, machineMs);
     pool.start(pair);
     return pair;
   }
@@ -270,7 +271,7 @@ test('an offset query waits for the commits that other processes have queued', a
 
 test('a resumed consume stream replaces an older one in another process, but not a newer one', async (t) => {
   const clock = new FakeClock();
-  const create = withSiblings((siblings) => new ResumableStreams(clock, siblings));
+  const create = withSiblings((siblings) => new ResumableStreams(siblings));
   const { core, first, settle } = processes(clock, create);
   const replaced: string[] = [];
   first.part.add('ann', 'id', () => replaced.push('older'));
@@ -421,4 +422,19 @@ test('the diagnostics contain the problems of every process once', async (t) => 
     lockedOutUsers: 1,
     issuers: [{ issuer: 'idp', keys: 1, problem: 'timeout' }],
   });
+});
+
+test('a backward clock step does not change which stream is the newer one', async (t) => {
+  const { first, second, settle, clock, backend } = clientsOf();
+  const [here, there] = [first, second].map(({ siblings }) => new ResumableStreams(siblings));
+  const replaced: string[] = [];
+  first.part.attach('c', stream(), 'old');
+  here?.add('ann', 'id', () => replaced.push('older'));
+  await settle();
+  clock.advance(1);
+  clock.set(-60_000);
+  second.part.attach('c', stream(), 'new');
+  there?.add('ann', 'id', () => replaced.push('newer'));
+  await settle();
+  t.deepEqual([replaced, backend.cutOff], [['older'], ['c']]);
 });

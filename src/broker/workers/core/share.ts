@@ -13,6 +13,7 @@ import { systemClock } from '../../../runtime/clock.ts';
 import { accountsOf } from '../../accounts.ts';
 import type { BrokerState } from '../../client-service.ts';
 import type { Replica } from '../../replica/replica.ts';
+import { machineMs } from '../link/protocol.ts';
 import { shareAccounts } from '../shared/accounts.ts';
 import { pushBrokerState } from '../shared/broker-state.ts';
 import { shareClassicUsage } from '../shared/classic-usage.ts';
@@ -83,7 +84,7 @@ export async function startWorkers(count: number, parts: CoreParts): Promise<Run
   stack.use(pushBrokerState(pool, parts.state, systemClock));
   serveLocalProcess(pool, parts.local, parts.gateway.clock);
   serveStatistics(pool, parts.statistics);
-  relaySiblingCalls(pool, parts.gateway.siblings, systemClock);
+  relaySiblingCalls(pool, parts.gateway.siblings, systemClock, machineMs);
   monitorWorkers(pool, count, parts);
   pool.onStart((worker) => budgetHub.add(worker));
   watchWorkerMemory(pool);

@@ -14,7 +14,12 @@ const tellOthers = method<Call>('siblings.tellOthers');
 const run = method<Call, unknown>('siblings.run');
 
 /** Connects the core's gateway to those of its workers, and relays the calls between workers. */
-export function relaySiblingCalls(pool: Workers, siblings: Siblings, clock: Clock): void {
+export function relaySiblingCalls(
+  pool: Workers,
+  siblings: Siblings,
+  clock: Clock,
+  machineMs: () => number,
+): void {
   const linksBut = (sender?: Link): Link[] =>
     pool.workers.map(({ link }) => link).filter((link) => link !== sender);
   const askWorkers = (call: Call, sender?: Link): Promise<unknown>[] =>
@@ -25,6 +30,7 @@ export function relaySiblingCalls(pool: Workers, siblings: Siblings, clock: Cloc
   siblings.connect({
     ask: (...call) => collect(clock, askWorkers(call)),
     tell: (...call) => tellWorkers(call),
+    machineMs,
   });
   pool.onLoss(() => {
     siblings.handle(workerLostCall.name, []);
@@ -44,11 +50,12 @@ export function relaySiblingCalls(pool: Workers, siblings: Siblings, clock: Cloc
 }
 
 /** Connects a worker's gateway to those of the core and the other workers. */
-export function joinSiblings(link: Link, siblings: Siblings): void {
+export function joinSiblings(link: Link, siblings: Siblings, machineMs: () => number): void {
   link.serve(run, (...call) => siblings.handle(...call));
   siblings.connect({
     ask: (...call) => link.call(askOthers, ...call).catch(() => ({ results: [], isComplete: false })),
     tell: (...call) => link.notify(tellOthers, ...call),
+    machineMs,
   });
 }
 

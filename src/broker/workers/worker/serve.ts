@@ -17,7 +17,7 @@ import { processMemory } from '../../../runtime/process-memory.ts';
 import { createGateway, serveFronts } from '../../client-service.ts';
 import { ownAddresses } from '../../discovery.ts';
 import { channelsOn } from '../link/forwarding.ts';
-import { descriptors, report, type Handover, type WorkerSetup } from '../link/protocol.ts';
+import { descriptors, machineMs, report, type Handover, type WorkerSetup } from '../link/protocol.ts';
 import type { CoreLink } from '../link/sides.ts';
 import { followAccounts } from '../shared/accounts.ts';
 import { followBrokerState } from '../shared/broker-state.ts';
@@ -74,7 +74,7 @@ export async function serveInWorker(
     auditLogger,
     local: coreProcess(core.link, { clock, config: running, view: () => router.view }),
   });
-  joinSiblings(core.link, gateway.siblings);
+  joinSiblings(core.link, gateway.siblings, machineMs);
   joinClassicUsage(core.link, gateway.classicUsage, clock);
   const ports = new AdoptedPorts();
   const monitoring = monitorWorker(core, { metrics, logger, stack });

@@ -28,7 +28,7 @@ export function createConsumeService(gateway: Gateway, selfName?: string): Front
   const common = {
     selfName,
     onInternalError: gateway.onInternalError,
-    resumable: new ResumableStreams(gateway.clock, gateway.siblings),
+    resumable: new ResumableStreams(gateway.siblings),
   };
   const timers = [dedicated, shared].map((sessions) =>
     tickEach(gateway.clock, tickMs, sessions, { ref: false }),

@@ -1,5 +1,4 @@
 import type { SiblingCall, Siblings } from '../../../gateway/api.ts';
-import type { Clock } from '../../../runtime/clock.ts';
 
 const openedCall: SiblingCall<[key: string, openedAtMs: number], void> = { name: 'consumeStreamOpened' };
 
@@ -9,11 +8,9 @@ const openedCall: SiblingCall<[key: string, openedAtMs: number], void> = { name:
  */
 export class ResumableStreams {
   readonly #open = new Map<string, { readonly openedAtMs: number; readonly onReplaced: () => void }>();
-  readonly #clock: Clock;
   readonly #siblings: Siblings;
 
-  constructor(clock: Clock, siblings: Siblings) {
-    this.#clock = clock;
+  constructor(siblings: Siblings) {
     this.#siblings = siblings;
     siblings.serve(openedCall, (key, openedAtMs) => {
       const stream = this.#open.get(key);
@@ -25,7 +22,7 @@ export class ResumableStreams {
   /** Returns a function that removes the stream again. */
   add(user: string, resumeId: string, onReplaced: () => void): () => void {
     const key = JSON.stringify([user, resumeId]);
-    const stream = { openedAtMs: this.#clock.wallMs(), onReplaced };
+    const stream = { openedAtMs: this.#siblings.machineMs(), onReplaced };
     this.#open.get(key)?.onReplaced();
     this.#open.set(key, stream);
     this.#siblings.tell(openedCall, key, stream.openedAtMs);
