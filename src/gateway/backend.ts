@@ -29,7 +29,7 @@ export interface ClusterBackend {
   clientGone(clientId: string): void;
   /**
    * Reports to the leaders that a client's connection broke. The client may still be alive, but responses with leased messages
-   * may not have reached it.
+   * may not have reached it. Leases from the last `agoMs` are not affected.
    */
-  clientCutOff(clientId: string): void;
+  clientCutOff(clientId: string, agoMs?: number): void;
 }

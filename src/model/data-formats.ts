@@ -112,5 +112,6 @@ export const dataFormats = {
   deferredRanges: 9,
   groupBarriers: 9,
   receiveTimes: 9,
+  cutOffAges: 9,
   newest: 9,
 } as const;

@@ -1,4 +1,5 @@
 import test from 'ava';
+import { clientCutOff } from '../../src/gateway/operations/receive.ts';
 import { dataFormats } from '../../src/model/data-formats.ts';
 import type { Delivery } from '../../src/store/api.ts';
 import { leaseLimits } from '../../src/store/consumers/lease-limits.ts';
@@ -132,6 +133,18 @@ test('leases from before a connection broke are still renewed', async (t) => {
   world.leader.responsesLost(['owner'], 4_999);
   t.is(await sendHeartbeats(world, 2 * clientAliveMs), 0);
 });
+
+for (const [agoMs, redelivered] of [
+  [999, 1],
+  [1001, 0],
+] as const)
+  test(`a connection that broke ${agoMs} ms ago affects ${redelivered} leases that are a second old`, async (t) => {
+    await using world = await open();
+    await push(world);
+    world.nowMs += 1000;
+    await world.value<null>((reply) => clientCutOff.run(world.leader, { clientId: 'owner', agoMs }, reply));
+    t.is(await sendHeartbeats(world, 2 * clientAliveMs), redelivered);
+  });
 
 test('when the clock of the leader jumps, clients get time for a heartbeat, and leases keep their length', async (t) => {
   for (const jumpMs of [3_600_000, 10 * autoRenewMaxMs]) {

@@ -86,6 +86,7 @@ export class FakeBackend implements ClusterBackend {
   readonly alive: string[] = [];
   readonly gone: string[] = [];
   readonly cutOff: string[] = [];
+  readonly cutOffAgesMs: number[] = [];
   readonly disconnected: string[] = [];
   brokers: readonly FakeBroker[];
   found: FoundRecords['found'] = [];
@@ -441,7 +442,8 @@ export class FakeBackend implements ClusterBackend {
   filterWarnings(): Promise<Outcome<readonly string[]>> {
     return Promise.resolve(done([]));
   }
-  clientCutOff(clientId: string): void {
+  clientCutOff(clientId: string, agoMs = 0): void {
+    this.cutOffAgesMs.push(agoMs);
     this.cutOff.push(clientId);
   }
 

@@ -14,6 +14,6 @@ export function settlingLeader(leader: BrokerGroupLeader, loop: EventLoop): Brok
       }),
     clientAlive: (clientId) => leader.clientAlive(clientId),
     clientGone: (clientId) => leader.clientGone(clientId),
-    responsesLost: (clientIds, withinMs) => leader.responsesLost(clientIds, withinMs),
+    responsesLost: (...args) => leader.responsesLost(...args),
   };
 }

@@ -149,6 +149,6 @@ function withChange(backend: ClusterBackend, change: ChangeRequests): ClusterBac
     giveBack: (operation, request, result) => backend.giveBack(operation, request, result),
     clientAlive: (clientId) => backend.clientAlive(clientId),
     clientGone: (clientId) => backend.clientGone(clientId),
-    clientCutOff: (clientId) => backend.clientCutOff(clientId),
+    clientCutOff: (clientId, agoMs) => backend.clientCutOff(clientId, agoMs),
   };
 }

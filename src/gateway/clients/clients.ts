@@ -35,11 +35,20 @@ interface ClientsOptions extends ClientLimits {
 /** The default minimum interval between two reports to the leaders that a client is alive. */
 const reportEveryMs = 5000;
 
-const leaveCall: SiblingCall<[clientId: string, origin: ClientOrigin], boolean> = { name: 'clientLeaves' };
+/** The result of a client's sign-off in one process. */
+interface Left {
+  /** Whether a different client still receives messages from the process under the same id. */
+  readonly isShared: boolean;
+  /** The `Siblings.machineMs` at which the process ended the client's long polls. */
+  readonly atMs: number;
+}
+
+const leaveCall: SiblingCall<[clientId: string, origin: ClientOrigin], Left> = { name: 'clientLeaves' };
 /** The time is a `Siblings.machineMs`. */
 const goneCall: SiblingCall<[clientId: string, leftAtMs: number], boolean> = { name: 'clientGone' };
-const hasOlderCall: SiblingCall<[clientId: string, stream: RankedStream], boolean> = {
-  name: 'hasOlderStream',
+/** Returns whether the process has an older stream of the client, in which case it has handled the reconnect. */
+const attachedCall: SiblingCall<[clientId: string, stream: RankedStream, connection: string], boolean> = {
+  name: 'streamAttached',
 };
 const endPollsCall: SiblingCall<[clientId: string, spared: string], void> = { name: 'endPolls' };
 const supersedeCall: SiblingCall<[clientId: string, newer: RankedStream, isSuperseded: boolean], void> = {
@@ -94,7 +103,11 @@ export class Clients {
       const agoMs = siblings.machineMs() - leftAtMs;
       return this.sessions.removeUnlessReturned(clientId, backend.clock.monotonicMs() - agoMs);
     });
-    siblings.serve(hasOlderCall, (...args) => this.sessions.olderStreams(...args).length > 0);
+    siblings.serve(attachedCall, (clientId, stream, connection) => {
+      const hasOlder = this.sessions.olderStreams(clientId, stream).length > 0;
+      if (hasOlder) this.#reconnected(clientId, connection);
+      return hasOlder;
+    });
     siblings.serve(endPollsCall, (clientId, spared) => this.polls.endOf(clientId, spared));
     siblings.serve(supersedeCall, (...args) => this.sessions.supersede(...args));
   }
@@ -120,33 +133,36 @@ export class Clients {
    * ended.
    */
   leave(clientId: string, origin: ClientOrigin): void {
-    const isShared = this.#leaveHere(clientId, origin);
-    if (this.#siblings.exist) void this.#leaveEverywhere(clientId, origin, isShared);
-    else this.#reportLeft(clientId, isShared);
+    const here = this.#leaveHere(clientId, origin);
+    if (this.#siblings.exist) void this.#leaveEverywhere(clientId, origin, here);
+    else this.#reportLeft(clientId, here.isShared, 0);
   }
 
-  async #leaveEverywhere(clientId: string, origin: ClientOrigin, isSharedHere: boolean): Promise<void> {
-    const [leftMs, leftAtMs] = [this.#backend.clock.monotonicMs(), this.#siblings.machineMs()];
-    const shared = await this.#siblings.ask(leaveCall, clientId, origin);
-    if (isSharedHere || !shared.isComplete || shared.results.includes(true))
-      return this.#reportLeft(clientId, true);
+  async #leaveEverywhere(clientId: string, origin: ClientOrigin, here: Left): Promise<void> {
+    const leftMs = this.#backend.clock.monotonicMs();
+    const { results, isComplete } = await this.#siblings.ask(leaveCall, clientId, origin);
+    const all = [here, ...results];
+    // A stalled process delays the report, which must not affect the leases that the id has taken since its long polls ended.
+    const endedMs = Math.max(...all.map(({ atMs }) => atMs));
+    const report = (mayBeShared: boolean): void =>
+      this.#reportLeft(clientId, mayBeShared, this.#siblings.machineMs() - endedMs);
+    if (!isComplete || all.some(({ isShared }) => isShared)) return report(true);
     // The client may have restarted with the same id while the other processes responded.
-    const gone = await this.#siblings.ask(goneCall, clientId, leftAtMs);
+    const gone = await this.#siblings.ask(goneCall, clientId, here.atMs);
     const isGoneHere = this.sessions.removeUnlessReturned(clientId, leftMs);
-    this.#reportLeft(clientId, !isGoneHere || !gone.isComplete || gone.results.includes(false));
+    report(!isGoneHere || !gone.isComplete || gone.results.includes(false));
   }
 
-  /** Returns true if a different client still receives messages from this process under the same id. */
-  #leaveHere(clientId: string, origin: ClientOrigin): boolean {
+  #leaveHere(clientId: string, origin: ClientOrigin): Left {
     this.polls.endOf(clientId);
     this.busy.remove(clientId);
-    return this.sessions.leave(clientId, origin);
+    return { isShared: this.sessions.leave(clientId, origin), atMs: this.#siblings.machineMs() };
   }
 
-  #reportLeft(clientId: string, mayBeShared: boolean): void {
+  #reportLeft(clientId: string, mayBeShared: boolean, agoMs: number): void {
     // If another client uses the same id, do not report the id as gone, because that would end the other client's leases too.
     // Report a broken connection instead, so that the leaders stop renewing only the most recent leases.
-    if (mayBeShared) return this.cutOff(clientId);
+    if (mayBeShared) return this.#backend.clientCutOff(clientId, agoMs);
     this.sessions.remove(clientId);
     this.#backend.clientGone(clientId);
   }
@@ -168,15 +184,12 @@ export class Clients {
     this.#attachCount += 1;
     // The connection and the count order the streams that attach in the same millisecond.
     const rank = `${this.#siblings.machineMs().toFixed(0).padStart(16, '0')} ${connection} ${this.#attachCount}`;
-    const isKnownHere = this.sessions.attach(clientId, stream, rank);
-    if (isKnownHere) this.#reconnected(clientId, connection);
+    if (this.sessions.attach(clientId, stream, rank)) this.#reconnected(clientId, connection);
     if (!this.#siblings.exist) return;
     const ranked = { authority: stream.authority, rank };
-    const superseding = this.#siblings.ask(hasOlderCall, clientId, ranked).then(({ results }) => {
-      const isKnown = results.includes(true);
-      if (isKnown && !isKnownHere) this.#reconnected(clientId, connection);
-      return isKnown ? ranked : undefined;
-    });
+    const superseding = this.#siblings
+      .ask(attachedCall, clientId, ranked, connection)
+      .then(({ results }) => (results.includes(true) ? ranked : undefined));
     this.#superseding.set(stream, superseding);
   }
 

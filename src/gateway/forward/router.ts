@@ -145,8 +145,8 @@ export class Router implements ClusterBackend, AsyncDisposable {
     this.#calls.clientGone(clientId);
   }
 
-  clientCutOff(clientId: string): void {
-    this.#notify(clientCutOff, clientId, cutOffBudgetMs);
+  clientCutOff(clientId: string, agoMs = 0): void {
+    this.#notify(clientCutOff, { clientId, agoMs }, cutOffBudgetMs);
   }
 
   /** Sends a request without waiting for its outcome. */

@@ -435,19 +435,22 @@ export const deadLetter: Operation<DeadLetterRequest, null> = {
   run: ({ deadLetters }, request, reply) => deadLetters.giveUp(request, reply),
 };
 
-/**
- * Reports to all leaders that one of a client's connections broke, so the most recent responses to the client may have been lost.
- * The request is the client id.
- */
-export const clientCutOff: Operation<string, null> = {
+/** Reports to all leaders that one of a client's connections broke `agoMs` ago, so the last responses before that may have been lost. */
+export const clientCutOff: Operation<{ readonly clientId: string; readonly agoMs: number }, null> = {
   name: 'clientCutOff',
   code: 27,
   route: { to: 'every' },
   changes: true,
-  request: text,
+  request: {
+    write(writer, { clientId, agoMs }, format = dataFormats.first) {
+      writer.string(clientId);
+      if (format >= dataFormats.cutOffAges) writer.varint(whole(agoMs));
+    },
+    read: (reader) => ({ clientId: reader.string(), agoMs: reader.remaining > 0 ? reader.varint() : 0 }),
+  },
   result: nothing,
-  run(leader, clientId, reply) {
-    leader.responsesLost([clientId], leaseLimits.lostResponsesAfterConnectionMs);
+  run(leader, { clientId, agoMs }, reply) {
+    leader.responsesLost([clientId], leaseLimits.lostResponsesAfterConnectionMs, agoMs);
     reply(done(null));
   },
 };

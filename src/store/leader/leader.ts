@@ -93,11 +93,11 @@ export interface BrokerGroupLeader {
   /** Records that the client has signed off. Its waiting receives end, and its auto-renewed leases expire soon afterwards. */
   clientGone(clientId: string): void;
   /**
-   * Reports that these clients may have missed receive responses during the last `withinMs`. The leader stops renewing the leases
-   * that it granted to them in that period. Otherwise the leased messages would stay hidden for as long as the clients are
-   * connected.
+   * Reports that these clients may have missed receive responses during a period of `withinMs` that ended `agoMs` ago. The leader
+   * stops renewing the leases that it granted to them in that period. Otherwise the leased messages would stay hidden for as long
+   * as the clients are connected.
    */
-  responsesLost(clientIds: Iterable<string>, withinMs: number): void;
+  responsesLost(clientIds: Iterable<string>, withinMs: number, agoMs?: number): void;
 }
 
 /**
@@ -439,10 +439,11 @@ export class Leader implements BrokerGroupLeader {
     this.#context.clients.gone(clientId, this.#context.clock());
     if (!this.#context.closed) this.receives.clientGone(clientId);
   }
-  responsesLost(clientIds: Iterable<string>, withinMs: number): void {
+  responsesLost(clientIds: Iterable<string>, withinMs: number, agoMs = 0): void {
     const ids = [...clientIds];
-    for (const clientId of ids) this.#context.clients.cutOff(clientId, this.#context.clock());
-    this.#doubtfulLeases.responsesLost(ids, withinMs);
+    const toMs = this.#context.clock() - agoMs;
+    for (const clientId of ids) this.#context.clients.cutOff(clientId, toMs);
+    this.#doubtfulLeases.responsesLost(ids, toMs - withinMs, toMs);
   }
   /** Called when the clock has jumped forward by `byMs`. The skipped time must not count as client inactivity. */
   clockJumped(nowMs: number, byMs: number): void {

@@ -20,7 +20,7 @@ import type { OffsetCommit } from '../../../src/model/classic/queues.ts';
 import type { Diagnostics } from '../../../src/model/diagnostics.ts';
 import { FakeBackend } from '../../support/fake-backend.ts';
 import { FakeClock } from '../../support/fake-clock.ts';
-import { fakePool, linkPair, type LinkPair } from './support.ts';
+import { fakePool, linkPair, until, type LinkPair } from './support.ts';
 
 const ping: SiblingCall<[], void> = { name: 'ping' };
 const authority = 'broker:8081';
@@ -31,8 +31,8 @@ interface Processes<T> {
   readonly second: T;
   /** Resolves when the calls in flight, and the calls that they cause, have been handled. */
   readonly settle: () => Promise<void>;
-  /** Adds a worker that never responds. */
-  readonly addStopped: () => void;
+  /** Adds a worker that never responds. By default, the core has yet to notice that. */
+  readonly addStopped: (isResponsive?: boolean) => void;
   /** Ends the first worker, and starts its replacement. */
   readonly restartFirst: () => T;
 }
@@ -63,7 +63,11 @@ function processes<T extends { readonly siblings: Siblings }>(
   async function settle(): Promise<void> {
     for (const { siblings } of [first, second, core, first, second]) await siblings.ask(ping);
   }
-  return { core, first, second, settle, restartFirst, addStopped: () => pool.start(linkPair()) };
+  function addStopped(isResponsive = true): void {
+    const pair = linkPair();
+    pool.start({ ...pair, worker: { ...pair.worker, isResponsive } });
+  }
+  return { core, first, second, settle, restartFirst, addStopped };
 }
 
 function withSiblings<T>(create: (siblings: Siblings) => T): () => { siblings: Siblings; part: T } {
@@ -189,6 +193,36 @@ test('a client that signs off keeps its older leases while a worker does not res
   clock.advance(1000);
   await later;
   t.deepEqual([backend.gone, backend.cutOff], [[], ['c']]);
+});
+
+test('a sign-off that waited for a stalled worker does not cover the leases taken meanwhile', async (t) => {
+  const { core, second, addStopped, backend, clock } = clientsOf();
+  addStopped();
+  const waiting = poll(second.part, 'twin');
+  core.part.leave('c', { connection: 'one', authority, group: 'g' });
+  clock.advance(10);
+  await until(() => waiting.ended);
+  await setImmediate();
+  clock.advance(990);
+  await until(() => backend.cutOff.length > 0);
+  t.deepEqual(backend.cutOffAgesMs, [990], 'it covers the time until the last long poll ended');
+});
+
+test('a reconnect is reported without waiting for a stalled worker', async (t) => {
+  const { first, second, addStopped, backend, clock } = clientsOf();
+  first.part.attach('c', stream(), 'old');
+  const old = poll(first.part, 'old');
+  clock.advance(1);
+  addStopped();
+  second.part.attach('c', stream(), 'new');
+  await until(() => old.ended);
+  t.deepEqual(backend.cutOff, ['c']);
+});
+
+test('a call does not wait for a worker that is known to be unresponsive', async (t) => {
+  const { first, addStopped } = clientsOf();
+  addStopped(false);
+  t.deepEqual(await first.siblings.ask(ping), { results: [undefined, undefined], isComplete: false });
 });
 
 test('a drained broker asks a client to leave once, whichever process it returns to', async (t) => {

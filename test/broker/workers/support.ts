@@ -33,7 +33,7 @@ export function linkPair(id = 1): LinkPair {
   const [coreSocket, workerSocket] = socketPair();
   const exit = new AbortController();
   return {
-    worker: { id, pid: 0, link: new Link(coreSocket), exited: exit.signal },
+    worker: { id, pid: 0, link: new Link(coreSocket), exited: exit.signal, isResponsive: true },
     core: { link: new Link(workerSocket), catchUp: () => undefined },
     exit() {
       workerSocket.destroy();

@@ -296,7 +296,7 @@ export class FakeLeader implements BrokerGroupLeader {
   }
 
   readonly suspected: string[] = [];
-  clientCutOff(clientId: string, reply: api.Reply<null>): void {
+  clientCutOff({ clientId }: { readonly clientId: string }, reply: api.Reply<null>): void {
     this.suspected.push(clientId);
     this.#respond(reply, done(null));
   }

@@ -18,11 +18,10 @@ import {
 } from '../link/protocol.ts';
 import type { Worker, Workers } from '../link/sides.ts';
 import { relayLine } from './relay-line.ts';
-import { WorkerProcess } from './worker-process.ts';
+import { unresponsiveMs, WorkerProcess } from './worker-process.ts';
 
 export const workerTimes = {
-  /** A worker that has been silent for this long gets no new connections, and `askAll` does not wait for it any longer. */
-  unresponsiveMs: 2000,
+  unresponsiveMs,
   /** The core kills a worker that has been silent for this long. */
   silentMs: 10_000,
   /** The same for a worker that is still starting. */
@@ -63,9 +62,7 @@ export class WorkerPool implements Workers, AsyncDisposable {
 
   /** The workers that may get new connections. */
   get available(): readonly WorkerProcess[] {
-    return this.#closed === undefined
-      ? this.workers.filter(({ silentMs }) => silentMs < workerTimes.unresponsiveMs)
-      : [];
+    return this.#closed === undefined ? this.workers.filter(({ isResponsive }) => isResponsive) : [];
   }
 
   onStart(listener: (worker: Worker) => void): void {
@@ -93,12 +90,12 @@ export class WorkerPool implements Workers, AsyncDisposable {
     ...args: NoInfer<Args>
   ): Promise<Result[]> {
     const results: Result[] = [];
-    const calls = this.workers.map(async ({ link, silentMs }) => {
+    const calls = this.workers.map(async ({ link, isResponsive }) => {
       const call = link.call(method, ...args).then(
         (result) => void results.push(result),
         () => undefined,
       );
-      if (silentMs < workerTimes.unresponsiveMs) await call;
+      if (isResponsive) await call;
     });
     await this.#within(workerTimes.unresponsiveMs, Promise.all(calls));
     return [...results];

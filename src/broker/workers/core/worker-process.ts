@@ -14,6 +14,8 @@ const dieWithParent = ['--pdeathsig', 'KILL'];
 const reportsPerPassMax = 40;
 /** Only one process can listen on the debugger's port, and a worker must not run the core's script. */
 const coreFlags = /^(-e|-p|--(eval|print|input-type|inspect))/;
+/** A worker that has been silent for this long gets no new connections, and calls do not wait for it any longer. */
+export const unresponsiveMs = 2000;
 let hasSetpriv: boolean | undefined;
 
 /** The core's handle on the process of one worker. */
@@ -51,6 +53,10 @@ export class WorkerProcess implements Worker {
 
   get pid(): number {
     return this.#child.pid ?? 0;
+  }
+
+  get isResponsive(): boolean {
+    return this.silentMs < unresponsiveMs;
   }
 
   /** Node.js passes one connection at a time, and a connection in its queue could not go to another worker. */

@@ -7,6 +7,8 @@ export interface Worker {
   readonly pid: number;
   readonly link: Link;
   readonly exited: AbortSignal;
+  /** False once the worker has not reported for two seconds. */
+  readonly isResponsive: boolean;
 }
 
 /** The workers of a broker, as its core sees them. */

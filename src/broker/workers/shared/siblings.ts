@@ -2,7 +2,7 @@ import { workerLostCall, type Responses, type Siblings } from '../../../gateway/
 import { waitAtMost } from '../../../runtime/background-value.ts';
 import type { Clock } from '../../../runtime/clock.ts';
 import { method, type Link } from '../link/link.ts';
-import type { Workers } from '../link/sides.ts';
+import type { Worker, Workers } from '../link/sides.ts';
 
 /** How long the core waits for a worker. Health checks give a whole status request only 2 s. */
 const responseMs = 1000;
@@ -20,12 +20,11 @@ export function relaySiblingCalls(
   clock: Clock,
   machineMs: () => number,
 ): void {
-  const linksBut = (sender?: Link): Link[] =>
-    pool.workers.map(({ link }) => link).filter((link) => link !== sender);
+  const workersBut = (sender?: Link): Worker[] => pool.workers.filter(({ link }) => link !== sender);
   const askWorkers = (call: Call, sender?: Link): Promise<unknown>[] =>
-    linksBut(sender).map((link) => link.call(run, ...call));
+    workersBut(sender).map((worker) => askWorker(worker, call));
   const tellWorkers = (call: Call, sender?: Link): void => {
-    for (const link of linksBut(sender)) link.notify(run, ...call);
+    for (const { link } of workersBut(sender)) link.notify(run, ...call);
   };
   siblings.connect({
     ask: (...call) => collect(clock, askWorkers(call)),
@@ -57,6 +56,13 @@ export function joinSiblings(link: Link, siblings: Siblings, machineMs: () => nu
     tell: (...call) => link.notify(tellOthers, ...call),
     machineMs,
   });
+}
+
+/** Fails at once for an unresponsive worker, which still runs the call if it resumes. */
+function askWorker({ link, isResponsive }: Worker, call: Call): Promise<unknown> {
+  if (isResponsive) return link.call(run, ...call);
+  link.notify(run, ...call);
+  return Promise.reject(new Error('the gateway worker is unresponsive'));
 }
 
 async function collect(clock: Clock, calls: readonly Promise<unknown>[]): Promise<Responses<unknown>> {

@@ -82,9 +82,9 @@ export class ClientLiveness {
     if (nowMs > (client.disconnected?.atMs ?? Infinity) + inFlightMs) client.disconnected = undefined;
   }
 
-  cutOff(clientId: string, nowMs: number): void {
+  cutOff(clientId: string, atMs: number): void {
     const client = this.#clients.get(clientId);
-    if (client !== undefined) client.cutOffMs = nowMs;
+    if (client !== undefined) client.cutOffMs = Math.max(atMs, client.cutOffMs ?? atMs);
   }
 
   /** Ends the leases of the messages that the client holds after `graceMs`, unless it reconnects first. */

@@ -38,11 +38,13 @@ export class DoubtfulLeases {
     this.#scan(topics.leased, ({ leasedAtMs, generation }) => leasedAtMs >= fromMs && generation <= newest);
   }
 
-  responsesLost(clientIds: Iterable<string>, withinMs: number): void {
-    const toMs = this.#context.clock();
+  responsesLost(clientIds: Iterable<string>, fromMs: number, toMs: number): void {
     for (const clientId of clientIds) {
-      const fromMs = Math.min(toMs - withinMs, this.#doubts.get(clientId)?.fromMs ?? toMs);
-      this.#doubts.set(clientId, { fromMs, toMs });
+      const known = this.#doubts.get(clientId) ?? { fromMs, toMs };
+      this.#doubts.set(clientId, {
+        fromMs: Math.min(fromMs, known.fromMs),
+        toMs: Math.max(toMs, known.toMs),
+      });
     }
   }
 
