@@ -108,6 +108,21 @@ test('no byte is lost if a worker dies or stalls before it has taken a connectio
   t.is(successor.heads, 'a');
 });
 
+test("the core's own stall does not count as waiting for a worker", async (t) => {
+  const { workers, clock, rejected, sendTls } = await setUp(t, 1);
+  const [busy = new FakeWorker()] = workers;
+  busy.onEnd = () => undefined;
+  sendTls('h2');
+  await until(() => clock.pending > 0);
+  // During a stall, time passes but no timer fires.
+  const monotonicMs = clock.monotonicMs.bind(clock);
+  clock.monotonicMs = () => monotonicMs() + 5 * handoverWaitMs;
+  clock.advance(100);
+  busy.onEnd = undefined;
+  clock.advance(100);
+  t.deepEqual([busy.passed.length, rejected], [1, []]);
+});
+
 test('a stopping broker serves the connections that are waiting for a worker', async (t) => {
   const { workers, clock, served, send, handovers } = await setUp(t, 1);
   for (const worker of workers) worker.onEnd = () => undefined;

@@ -18,6 +18,7 @@ interface Pool {
 
 interface Arrival extends Diverted {
   readonly port: string;
+  /** The value of `Handovers.#sweptMs` when the connection arrived. */
   readonly arrivedMs: number;
 }
 
@@ -29,6 +30,8 @@ export class Handovers {
   /** How many connections each worker has been given. */
   readonly #given = new WeakMap<Recipient, number>();
   #passing = 0;
+  /** Advances only with each sweep, so that a stall of the core does not count as waiting. */
+  #sweptMs = 0;
   #isClosed = false;
   #sweep: Disposable | undefined;
 
@@ -49,7 +52,7 @@ export class Handovers {
     return TcpPort.listen(address, accept, {
       ...options,
       tls: tls?.isCongested === undefined ? tls : { ...tls, isCongested },
-      divert: (connection) => this.#take({ ...connection, port, arrivedMs: this.#clock.monotonicMs() }),
+      divert: (connection) => this.#take({ ...connection, port, arrivedMs: this.#sweptMs }),
     });
   };
 
@@ -76,7 +79,7 @@ export class Handovers {
   #dispatch(): void {
     for (const arrival of this.#waiting) {
       const worker = this.#hasWorkers ? this.#choose() : undefined;
-      const isOverdue = this.#clock.monotonicMs() - arrival.arrivedMs > handoverWaitMs;
+      const isOverdue = this.#sweptMs - arrival.arrivedMs > handoverWaitMs;
       if (worker === undefined && !isOverdue && this.#hasWorkers) break;
       this.#waiting.delete(arrival);
       if (arrival.socket.destroyed) continue;
@@ -86,6 +89,7 @@ export class Handovers {
     if (this.#waiting.size === 0) return;
     this.#sweep ??= this.#clock.after(sweepMs, () => {
       this.#sweep = undefined;
+      this.#sweptMs += sweepMs;
       this.#dispatch();
     });
   }
