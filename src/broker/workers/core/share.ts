@@ -10,6 +10,7 @@ import type { Metrics } from '../../../metrics/metrics.ts';
 import type { SendTimes } from '../../../metrics/send-times.ts';
 import type { OpenPort } from '../../../net/tcp-port.ts';
 import { systemClock } from '../../../runtime/clock.ts';
+import { readVersion } from '../../../runtime/version.ts';
 import { accountsOf } from '../../accounts.ts';
 import type { BrokerState } from '../../client-service.ts';
 import type { Replica } from '../../replica/replica.ts';
@@ -68,6 +69,7 @@ export async function startWorkers(count: number, parts: CoreParts): Promise<Run
       auditLogger,
       acceptStream,
       setup: () => ({
+        version: readVersion(),
         config: config$.value,
         keys: copyKeys(parts.security.material),
         logLevel: logger.level,

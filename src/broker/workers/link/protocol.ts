@@ -7,6 +7,8 @@ import { method } from './link.ts';
 export const descriptors = { control: 4, forward: 5 } as const;
 
 export interface WorkerSetup {
+  /** The core's release. A worker of any release must be able to read this field and `logLevel`. */
+  readonly version: string;
   readonly config: BrokerConfig;
   readonly keys: CoreKeys;
   readonly logLevel: string;

@@ -3,6 +3,7 @@ import { Socket } from 'node:net';
 import { logVerbosity, setLogVerbosity } from '@grpc/grpc-js';
 import { pino, type Logger } from 'pino';
 import { collectStartGarbage, disablePretenuring, relaxHeapGrowth } from '../../../net/memory/heap.ts';
+import { readVersion } from '../../../runtime/version.ts';
 import { descriptors, flush, logLine, setUp, started, stop } from '../link/protocol.ts';
 import { CoreConnection } from './core-connection.ts';
 import { serveInWorker } from './serve.ts';
@@ -27,8 +28,15 @@ setLogVerbosity(logVerbosity.NONE);
 
 const core = new CoreConnection(new Socket({ fd: descriptors.control }), descriptors.control, die);
 const setup = await core.link.call(setUp);
-relaxHeapGrowth(setup.config.gatewayWorkers);
 const logger = loggerAt(setup.logLevel, false);
+if (setup.version !== readVersion()) {
+  logger.error(
+    `a gateway worker cannot start, because the broker runs version ${setup.version} but version ${readVersion()} is now installed; restart the broker`,
+  );
+  await core.link.call(flush);
+  process.exit(1);
+}
+relaxHeapGrowth(setup.config.gatewayWorkers);
 process.removeAllListeners('warning');
 process.on('warning', (warning) => logger.warn({ err: warning }, 'Node.js warning'));
 process.on('uncaughtException', (error) => {
