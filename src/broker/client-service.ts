@@ -18,9 +18,6 @@ import type { MemberMode } from '../model/members.ts';
 import type { FrontDeps } from './mqtt.ts';
 import { serveOptionalFronts } from './optional-fronts.ts';
 
-/** How long the requests in flight may take to finish when the broker stops. */
-const graceMs = 2000;
-
 /** What the gateway and the fronts must know about their broker's replica. */
 export interface BrokerState {
   readonly mode: () => MemberMode;
@@ -117,7 +114,7 @@ export async function serveFronts(running: () => BrokerConfig, deps: ServeDeps):
     fronts,
     openPort,
   });
-  opening.defer(() => clientPort.close({ graceMs }));
+  opening.defer(() => clientPort.close());
   opening.use(await serveOptionalFronts(config, { ...deps, tls }));
   const stack = opening.move();
   return {

@@ -23,7 +23,6 @@ import { AuditLog, type AuditOutput } from './audit/audit-log.ts';
 import type { Origin } from './audit/records.ts';
 import type { ClusterBackend } from './backend.ts';
 import { Caller } from './caller.ts';
-import type { BusyClientTable } from './clients/busy-clients.ts';
 import { ClientRegistry } from './clients/client-registry.ts';
 import { Clients, type ClientLimits } from './clients/clients.ts';
 import { OpenConnections, type CloseConnection } from './clients/open-connections.ts';
@@ -57,7 +56,6 @@ export interface GatewayOptions extends ClientLimits {
   readonly isRetired?: () => boolean;
   /** Returns whether this broker is a standby. @default always false */
   readonly isStandby?: () => boolean;
-  readonly busyClients?: BusyClientTable;
   readonly local?: LocalProcess;
 }
 

@@ -4,7 +4,7 @@ import type { Clock } from './clock.ts';
 export async function waitAtMost(
   clock: Pick<Clock, 'after'>,
   ms: number,
-  work: Promise<void>,
+  work: Promise<unknown>,
 ): Promise<void> {
   let timer: Disposable | undefined;
   try {

@@ -35,14 +35,14 @@ test('sends, receives and acks make a client busy, but route queries do not', as
   await call(gateway, 'QueryRoute', { topic }, by('idle'));
   await call(gateway, 'QueryAssignment', { topic, group: { name: 'billing' } }, by('idle'));
   await call(gateway, 'Heartbeat', {}, by('idle'));
-  t.is(gateway.busyClients.sample().count, 0);
+  t.is(gateway.busyClients().count, 0);
   await call(gateway, 'SendMessage', { messages: [message('orders')] }, by('producer'));
   await call(gateway, 'AckMessage', {}, by('consumer'));
   await receive(gateway, { messageQueue: { topic } });
-  t.deepEqual(gateway.busyClients.sample().newest, ['producer', 'consumer', 'client-1']);
+  t.deepEqual(gateway.busyClients().newest, ['producer', 'consumer', 'client-1']);
   await call(gateway, 'NotifyClientTermination', {}, by('consumer'));
-  t.deepEqual(gateway.busyClients.sample().newest, ['producer', 'client-1']);
+  t.deepEqual(gateway.busyClients().newest, ['producer', 'client-1']);
   await using stream = await ProduceStream.connect(gateway.address);
   await new Promise((resolve) => stream.send([], resolve));
-  t.is(gateway.busyClients.sample().count, 3);
+  t.is(gateway.busyClients().count, 3);
 });

@@ -69,10 +69,10 @@ test('the SDK transparently moves to another broker, or reconnects if it knows n
   drained.mode = 'drained';
   await using moving = await connect([drained.address, open.address].join());
   await moving.send('orders', 'hello');
-  t.is(open.busyClients.sample().count, 1);
+  t.is(open.busyClients().count, 1);
   await using staying = await connect(drained.address);
   await staying.send('orders', 'hello');
-  t.is(open.busyClients.sample().count, 1);
+  t.is(open.busyClients().count, 1);
   t.is(drained.backend.storedIn('orders').length, 2);
 });
 

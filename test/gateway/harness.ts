@@ -4,7 +4,7 @@ import { credentials, Client, Metadata, type ClientDuplexStream } from '@grpc/gr
 import { noAuthentication, type Authenticator } from '../../src/gateway/access/authenticator.ts';
 import { SecretBox } from '../../src/gateway/access/secret-box.ts';
 import { createAdminService } from '../../src/fronts/native/admin/admin.ts';
-import { BusyClientTable } from '../../src/gateway/clients/busy-clients.ts';
+import type { BusySample } from '../../src/gateway/clients/busy-clients.ts';
 import { createConsumeService } from '../../src/fronts/native/consume/consume.ts';
 import { createRequestService } from '../../src/fronts/native/request/request.ts';
 import { createReadService } from '../../src/fronts/native/read/read.ts';
@@ -59,7 +59,7 @@ export interface TestGateway extends AsyncDisposable {
   /** What the gateway logged as unexpected. */
   readonly errors: object[];
   readonly refusals: Refusals;
-  readonly busyClients: BusyClientTable;
+  readonly busyClients: () => BusySample;
   /** The mode that an operator has set for the broker. */
   mode: MemberMode;
   readonly core: Gateway;
@@ -93,14 +93,12 @@ export async function startGateway(
       errors.push(fields);
     },
   };
-  const busyClients = new BusyClientTable(backend.clock);
   const core = new Gateway({
     ...options,
     backend,
     authenticator,
     logger,
     refusals,
-    busyClients,
     mode: () => gateway.mode,
     local: { secrets: testSecrets },
   });
@@ -129,7 +127,8 @@ export async function startGateway(
     address,
     errors,
     refusals,
-    busyClients,
+    // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- this is the result of that call
+    busyClients: () => core.siblings.handle('busyClients', []) as BusySample,
     mode: 'open',
     core,
     stats: () => core.stats(),

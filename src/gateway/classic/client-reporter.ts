@@ -19,7 +19,7 @@ import { pollNotices, reportClients, respondToCall } from '../operations/classic
 import { formatOf } from '../../model/cluster.ts';
 import { Flusher } from './flusher.ts';
 import { defaultQuotas, shareLimit, userShare, type QuotaLimits } from '../../config/quotas.ts';
-import { ClassicUsage } from './classic-usage.ts';
+import type { ClassicUsage } from './classic-usage.ts';
 
 /** A connection on which the server can send requests to a classic client. */
 export interface ClientPeer {
@@ -42,7 +42,7 @@ interface Registration {
 
 interface ReporterLimits {
   readonly quotas?: QuotaLimits | undefined;
-  readonly usage?: ClassicUsage;
+  readonly usage: ClassicUsage;
 }
 
 type Change = ClientReport['changes'][number];
@@ -85,7 +85,7 @@ export class ClientReporter {
     backend: ClusterBackend,
     brokerGroup: string,
     onFailed: (error: unknown) => void,
-    { quotas = defaultQuotas, usage = new ClassicUsage() }: ReporterLimits,
+    { quotas = defaultQuotas, usage }: ReporterLimits,
   ) {
     this.#usage = usage;
     this.#quotas = quotas;

@@ -29,7 +29,6 @@ interface ClientsOptions extends ClientLimits {
   readonly isRetired?: () => boolean;
   /** Returns whether this broker is a standby. @default always false */
   readonly isStandby?: () => boolean;
-  readonly busyClients?: BusyClientTable;
 }
 
 /** The default minimum interval between two reports to the leaders that a client is alive. */
@@ -88,7 +87,7 @@ export class Clients {
       maxPerClient: options.pollsPerClientMax ?? 10_000,
     });
     this.unread = new UnreadBytes(options.unreadBytesPerConnectionMax ?? 64 * 1024 * 1024);
-    this.busy = options.busyClients ?? new BusyClientTable(backend.clock);
+    this.busy = new BusyClientTable(backend.clock);
     this.#drainPolicy = new DrainPolicy(options.mode, siblings);
     this.#isRetired = options.isRetired ?? (() => false);
     this.isStandby = options.isStandby ?? (() => false);

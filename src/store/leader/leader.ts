@@ -388,7 +388,9 @@ export class Leader implements BrokerGroupLeader {
     const isInternal = what.route?.topic?.(request) === pageTopic;
     const refusal = isInternal ? noTopic(pageTopic) : relocation.refusal(what, request);
     if (refusal === undefined)
-      return what.run(this, request, relocation.guard(what, request, reply)) ?? undefined;
+      return (
+        what.run(this, request, (outcome) => reply(relocation.guarded(what, request, outcome))) ?? undefined
+      );
     reply(refusal);
     return undefined;
   }

@@ -8,7 +8,6 @@ import { frozenKey, servedBy } from '../../model/relocation.ts';
 import { isPerBrokerGroup } from '../../model/resource-key.ts';
 import { claimsTopic } from '../../model/sessions/claims.ts';
 import type { TopicConfig } from '../../model/topics.ts';
-import type { Reply } from '../api.ts';
 import type { ReceiptHandle } from '../consumers/handle.ts';
 import type { ReplicatedState } from '../state.ts';
 import type { TopicState } from '../topics/topics.ts';
@@ -169,11 +168,6 @@ export class RelocationGate {
   }
 
   /** Makes the gateway retry a request that a freeze has overtaken, as it would after an election. */
-  guard<Req, Res>(what: Routed<Req>, request: Req, reply: Reply<Res>): Reply<Res> {
-    return (outcome) => reply(this.guarded(what, request, outcome));
-  }
-
-  /** Returns the outcome that `guard` would report. */
   guarded<Req, Res>(what: Routed<Req>, request: Req, outcome: Outcome<Res>): Outcome<Res> {
     const refusal = this.refusal(what, request);
     if (refusal === undefined) return outcome;

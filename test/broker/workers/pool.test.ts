@@ -56,9 +56,9 @@ test('a silent worker is reported as lost, gets no clients, and is then killed a
   clock.advance(unresponsiveMs / 2);
   t.deepEqual(pool.available, []);
   t.is(losses, 1);
-  const asked = pool.askAll(method<[], number>('unknown'));
+  const asked = pool.askAll(method<[]>('unknown'));
   clock.advance(silentMs - unresponsiveMs);
-  t.deepEqual(await asked, []);
+  await asked;
   t.is(losses, 1, 'a stall is reported once');
   await once(worker.exited, 'abort');
   t.is(losses, 2);

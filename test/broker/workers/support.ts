@@ -33,7 +33,7 @@ export function linkPair(id = 1): LinkPair {
   const [coreSocket, workerSocket] = socketPair();
   const exit = new AbortController();
   return {
-    worker: { id, pid: 0, link: new Link(coreSocket), exited: exit.signal, isResponsive: true },
+    worker: { id, link: new Link(coreSocket), exited: exit.signal, isResponsive: true },
     core: { link: new Link(workerSocket), catchUp: () => undefined },
     exit() {
       workerSocket.destroy();
@@ -55,7 +55,7 @@ export function fakePool(): Workers & { start(pair: LinkPair): void } {
     onStart: (listener) => void listeners.push(listener),
     onLoss: (listener) => void lossListeners.push(listener),
     notifyAll: (method, ...args) => running().forEach(({ link }) => link.notify(method, ...args)),
-    askAll: (method, ...args) => Promise.all(running().map(({ link }) => link.call(method, ...args))),
+    askAll: async (method) => void (await Promise.all(running().map(({ link }) => link.call(method)))),
     start({ worker }) {
       for (const listener of listeners) listener(worker);
       all.push(worker);

@@ -2,6 +2,7 @@ import test from 'ava';
 import { refused } from '../../../src/errors/outcome.ts';
 import { RightsWatcher } from '../../../src/gateway/access/rights-watcher.ts';
 import { allRights } from '../../../src/gateway/access/rights.ts';
+import { ClassicUsage } from '../../../src/gateway/classic/classic-usage.ts';
 import { ClientReporter, type ClientPeer } from '../../../src/gateway/classic/client-reporter.ts';
 import { ClientRegistry, registryLimits } from '../../../src/gateway/clients/client-registry.ts';
 import { SessionTable } from '../../../src/gateway/clients/sessions.ts';
@@ -93,6 +94,7 @@ test("each broker admits only its part of a user's share of the classic connecti
   const quotas = configuredQuotas('limits.classicConnectionsPerUser=3000');
   const reporter = new ClientReporter(new FakeBackend(brokers), 'g0', (error) => t.fail(String(error)), {
     quotas,
+    usage: new ClassicUsage(),
   });
   // Admission does not involve the leader, so the reporter does not need to report.
   reporter.close();

@@ -12,7 +12,6 @@ import type { BrokerStatus } from '../../../src/model/brokers.ts';
 import { messageRecord } from '../../../src/model/message/message-record.ts';
 import type { GroupMembers, Survivor } from '../../../src/model/members.ts';
 import { listenLocally } from '../../support/listen-locally.ts';
-import { BusyClientTable } from '../../../src/gateway/clients/busy-clients.ts';
 import { Gateway } from '../../../src/gateway/gateway.ts';
 import { membersFrom } from '../../../src/proto/admin-wire.ts';
 
@@ -80,15 +79,13 @@ async function serve(t: ExecutionContext, local?: LocalReplica, members?: Member
   const router = new FakeView([{ ...groupInfo([], undefined), leader: 'a' }]).router({
     localLeader: () => leader,
   });
-  const busyClients = new BusyClientTable(router.clock);
-  for (const id of ['x', 'y']) busyClients.note(id);
-  const { definition, implementation } = createAdminService(
-    new Gateway({
-      backend: router,
-      busyClients,
-      local: { ...(local && { replica: local }), ...(members && { members }) },
-    }),
-  );
+  const gateway = new Gateway({
+    backend: router,
+    local: { ...(local && { replica: local }), ...(members && { members }) },
+  });
+  const caller = gateway.authenticate(undefined, { protocol: 'grpc', address: 'client:1' });
+  if (caller.kind === 'done') for (const id of ['x', 'y']) caller.value.clients.markBusy(id);
+  const { definition, implementation } = createAdminService(gateway);
   const server = new Server();
   server.addService(definition, implementation);
   const port = await listenLocally(server);

@@ -2,6 +2,7 @@ import { once } from 'node:events';
 import type { Logger } from 'pino';
 import { toError } from '../../../errors/flotilla-error.ts';
 import type { AcceptedStream, StreamEvents } from '../../../gateway/forward/streams.ts';
+import { waitAtMost } from '../../../runtime/background-value.ts';
 import type { Clock } from '../../../runtime/clock.ts';
 import { acceptStreams } from '../link/forwarding.ts';
 import type { Method } from '../link/link.ts';
@@ -78,27 +79,20 @@ export class WorkerPool implements Workers, AsyncDisposable {
     const { count, clock } = this.#options;
     this.#heartbeats = clock.every(heartbeatMs, () => this.#tick());
     const starts = Array.from({ length: count }, (_, at) => this.#run(at + 1, 0));
-    await this.#within(workerTimes.firstStartMs, Promise.all(starts));
+    await waitAtMost(clock, workerTimes.firstStartMs, Promise.all(starts));
   }
 
   notifyAll<Args extends readonly unknown[]>(method: Method<Args, unknown>, ...args: NoInfer<Args>): void {
     for (const { link } of this.workers) link.notify(method, ...args);
   }
 
-  async askAll<Args extends readonly unknown[], Result>(
-    method: Method<Args, Result>,
-    ...args: NoInfer<Args>
-  ): Promise<Result[]> {
-    const results: Result[] = [];
-    const calls = this.workers.map(async ({ link, isResponsive }) => {
-      const call = link.call(method, ...args).then(
-        (result) => void results.push(result),
-        () => undefined,
-      );
-      if (isResponsive) await call;
-    });
-    await this.#within(workerTimes.unresponsiveMs, Promise.all(calls));
-    return [...results];
+  async askAll(method: Method<[], void>): Promise<void> {
+    await Promise.all(
+      this.workers.map(async ({ link, isResponsive }) => {
+        const call = link.call(method).catch(() => undefined);
+        if (isResponsive) await call;
+      }),
+    );
   }
 
   /** Lets the workers finish their requests and save their sessions. The broker must still serve their forwarded requests. */
@@ -113,7 +107,7 @@ export class WorkerPool implements Workers, AsyncDisposable {
       if (this.workers.includes(worker)) worker.link.notify(stop);
       else worker.kill();
     }
-    await this.#within(workerTimes.stopMs, exits);
+    await waitAtMost(this.#options.clock, workerTimes.stopMs, exits);
     for (const worker of this.#processes) this.#kill(worker, 'did not stop in time');
     await exits;
     this.#heartbeats?.[Symbol.dispose]();
@@ -201,14 +195,5 @@ export class WorkerPool implements Workers, AsyncDisposable {
   #kill(worker: WorkerProcess, problem: string): void {
     this.#options.logger.error({ worker: worker.id }, `a gateway worker ${problem}, so the broker kills it`);
     worker.kill();
-  }
-
-  async #within(ms: number, work: Promise<unknown>): Promise<void> {
-    let timer: Disposable | undefined;
-    const timeout = new Promise<void>((resolve) => {
-      timer = this.#options.clock.after(ms, resolve);
-    });
-    await Promise.race([work, timeout]);
-    timer?.[Symbol.dispose]();
   }
 }

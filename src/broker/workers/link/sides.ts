@@ -4,7 +4,6 @@ import type { Link, Method } from './link.ts';
 export interface Worker {
   /** A number from 1 to `gateway.workers`, which a restarted worker keeps. */
   readonly id: number;
-  readonly pid: number;
   readonly link: Link;
   readonly exited: AbortSignal;
   /** False once the worker has not reported for two seconds. */
@@ -20,11 +19,8 @@ export interface Workers {
   /** Calls the listener whenever a worker that has started ends or becomes unresponsive. */
   onLoss(listener: () => void): void;
   notifyAll<Args extends readonly unknown[]>(method: Method<Args, unknown>, ...args: NoInfer<Args>): void;
-  /** Returns the results of the workers that respond within two seconds. */
-  askAll<Args extends readonly unknown[], Result>(
-    method: Method<Args, Result>,
-    ...args: NoInfer<Args>
-  ): Promise<Result[]>;
+  /** Calls every worker, and resolves when the responsive ones have responded or ended. The caller must limit its wait. */
+  askAll(method: Method<[], void>): Promise<void>;
 }
 
 /** The core, as a worker sees it. */

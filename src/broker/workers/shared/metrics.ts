@@ -3,7 +3,8 @@ import { MergedMetrics, MetricsExporter, sampleOf, type Series } from '../../../
 import type { AnySample, Metrics } from '../../../metrics/metrics.ts';
 import type { Refusals } from '../../../metrics/refusals.ts';
 import type { SendTimes } from '../../../metrics/send-times.ts';
-import { delay, type Clock } from '../../../runtime/clock.ts';
+import { waitAtMost } from '../../../runtime/background-value.ts';
+import type { Clock } from '../../../runtime/clock.ts';
 import { method } from '../link/link.ts';
 import type { CoreLink, Workers } from '../link/sides.ts';
 
@@ -39,11 +40,7 @@ export function collectMetrics(pool: Workers, core: CoreMetrics): void {
     exited.addEventListener('abort', () => merged.deleteGauges(worker));
   });
   metrics.mergeWith((name, own) => merged.merge(name, own));
-  metrics.beforeScrape(async () => {
-    const ended = new AbortController();
-    await Promise.race([pool.askAll(reportNow), delay(clock, scrapeWaitMs, ended.signal)]);
-    ended.abort();
-  });
+  metrics.beforeScrape(() => waitAtMost(clock, scrapeWaitMs, pool.askAll(reportNow)));
 }
 
 /**

@@ -68,10 +68,6 @@ function askWorker({ link, isResponsive }: Worker, call: Call): Promise<unknown>
 async function collect(clock: Clock, calls: readonly Promise<unknown>[]): Promise<Responses<unknown>> {
   const results: unknown[] = [];
   const settled = Promise.allSettled(calls.map(async (call) => results.push(await call)));
-  await waitAtMost(
-    clock,
-    responseMs,
-    settled.then(() => undefined),
-  );
+  await waitAtMost(clock, responseMs, settled);
   return { results: [...results], isComplete: results.length === calls.length };
 }
