@@ -168,6 +168,19 @@ test('a gap is not damage, and its times are refused', async (t) => {
   await t.throwsAsync(archive.restore(6000), { code: 'USAGE' });
 });
 
+test('a restore of the latest state warns that it stops before a gap, even if no object follows the gap', async (t) => {
+  const archive = await open(t);
+  await archive.upload(0, 5);
+  await archive.head(5);
+  t.deepEqual((await archive.restore()).warnings, []);
+  await archive.folder.writeGap({ start: archive.end(5).end, end: archive.base.segmentBytes }, signal);
+  const warning = /^the restore stops at entry 5, before a gap in the archive, and lacks all later writes/;
+  t.regex((await archive.restore()).warnings.join(), warning);
+  await archive.upload(archive.segmentStart, 40, archive.base.segmentBytes);
+  await archive.head(40);
+  t.regex((await archive.restore()).warnings.join(), warning);
+});
+
 test('entries from a clock that was ahead do not end a restore to a later time', async (t) => {
   const nowMs = Date.now();
   const archive = await open(t, (index) => nowMs + (index === 5 ? 86_400_000 : index * 20_000));

@@ -5,7 +5,7 @@ import { checkEmpty, saveFloorState } from '../backup/copy-log.ts';
 import type { DownloadPoint, RestoreJournal } from '../backup/restore-journal.ts';
 import type { DataDir } from '../format/paths.ts';
 import { missingLog } from './coverage.ts';
-import type { ArchiveFolder, BaseObject } from './folder.ts';
+import type { ArchiveFolder, BaseObject, Extent } from './folder.ts';
 import { LogChain } from './log-chain.ts';
 import type { Base } from './objects.ts';
 import { periodsText, surveyHistory } from './survey.ts';
@@ -70,7 +70,9 @@ export async function downloadArchive(
   const warnings = point.isClockWrong && atMs !== Infinity ? [wrongClock] : [];
   const isComplete = hasPassedTime || (isValid && atMs <= point.storedMs);
   if (!isComplete)
-    warnings.push(...(await checkEnd(folder, { head, end, hole: chain.hole, isValid }, { atMs, signal })));
+    warnings.push(
+      ...(await checkEnd(folder, { head, lastIndex, end, hole: chain.hole, isValid }, { atMs, signal })),
+    );
   return { base, lastIndex, storedMs: point.storedMs, warnings };
 }
 
@@ -148,6 +150,7 @@ function resumable(
 
 interface LogState {
   readonly head: Awaited<ReturnType<ArchiveFolder['readHead']>>;
+  readonly lastIndex: number;
   /** The position up to which the log was downloaded. */
   readonly end: number;
   readonly hole: LogChain['hole'];
@@ -161,26 +164,25 @@ async function checkEnd(
   log: LogState,
   { atMs, signal }: { readonly atMs: number; readonly signal: AbortSignal },
 ): Promise<readonly string[]> {
-  const { head, end, isValid } = log;
-  const hole = await harmlessHole(folder, log, signal);
+  const { head, lastIndex, end, isValid } = log;
+  const laterGaps = (await folder.gaps(signal)).filter((gap) => end < gap.end);
+  const hole = harmlessHole(folder, log, laterGaps);
   const completeMs = head !== undefined && end >= head.last.end ? head.completeMs : 0;
   if (!isValid || (atMs !== Infinity && atMs > completeMs)) throw await notRestorable(folder, atMs, signal);
   return [
-    hole && `later entries cannot be restored, because ${folder.logKey(hole)} was never uploaded`,
+    laterGaps.length > 0
+      ? `the restore stops at entry ${lastIndex}, before a gap in the archive, and lacks all later writes, because the brokers deleted the next entries before they could upload them; if the cluster still runs, wait until \`flotilla cluster health\` no longer reports the gap, and restore again`
+      : hole && `later entries cannot be restored, because ${folder.logKey(hole)} was never uploaded`,
     head ? undefined : `${folder.prefix}head is missing or damaged, so the newest objects may be missing too`,
   ].filter((warning) => warning !== undefined);
 }
 
 /** Returns the hole at which the log ends, if any. @throws FlotillaError DATA_CORRUPT if an object was lost there */
-async function harmlessHole(
-  folder: ArchiveFolder,
-  log: LogState,
-  signal: AbortSignal,
-): Promise<LogChain['hole']> {
+function harmlessHole(folder: ArchiveFolder, log: LogState, laterGaps: readonly Extent[]): LogChain['hole'] {
   const { head, end } = log;
   const hole =
     log.hole ?? (head !== undefined && end < head.last.end ? { start: end, end: head.last.end } : undefined);
-  const isGap = (await folder.gaps(signal)).some((gap) => gap.start <= end && end < gap.end);
+  const isGap = laterGaps.some((gap) => gap.start <= end);
   // Beyond the head, a hole is an upload that was still in flight.
   if (hole !== undefined && !isGap && end < (head?.last.end ?? Infinity))
     throw new FlotillaError('DATA_CORRUPT', missingLog(folder, hole), {
