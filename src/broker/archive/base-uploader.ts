@@ -23,7 +23,7 @@ export class BaseUploader {
   readonly #folder: ArchiveFolder;
   readonly #log: LogUploader;
   /** The position of the newest base, or -1 if there is none. */
-  #position: number | undefined;
+  #position = -1;
   /** Whether that base must be replaced, for example because it lacks messages. */
   #isIncomplete = false;
   #needsRenewal = false;
@@ -36,7 +36,18 @@ export class BaseUploader {
   }
 
   get position(): number {
-    return this.#position ?? -1;
+    return this.#position;
+  }
+
+  /** Whether a restore would stop before a gap in the log, because no base follows the gap yet. */
+  get isBeforeGap(): boolean {
+    return Math.max(0, this.#position) < this.#log.gaplessFrom;
+  }
+
+  /** Finds the newest base in the archive. */
+  async resume(): Promise<void> {
+    const bases = await this.#folder.bases(this.#context.signal);
+    this.#position = Math.max(-1, ...bases.map(({ position }) => position));
   }
 
   /** Makes the next update upload a base, even if the floor has not moved. */
@@ -46,9 +57,10 @@ export class BaseUploader {
 
   async update(): Promise<void> {
     const { log, clock, boundaries, signal } = this.#context;
-    if (this.#needsRenewal)
-      [this.#position, this.#isIncomplete, this.#needsRenewal] = [undefined, true, false];
-    this.#position ??= Math.max(-1, ...(await this.#folder.bases(signal)).map(({ position }) => position));
+    if (this.#needsRenewal) {
+      await this.resume();
+      [this.#isIncomplete, this.#needsRenewal] = [true, false];
+    }
     const { floor } = log;
     if ((floor.end <= this.#position && !this.#isIncomplete) || log.floorMoving) return;
     // The next move of the floor deletes this file.
@@ -83,9 +95,10 @@ export class BaseUploader {
       ...store.state.archive.ranges(),
       ...lacking.map((range) => ({ ...range, history: this.#history })),
     ];
-    while (!signal.aborted && (this.#log.archived?.index ?? 0) < validIndex)
+    const isUseless = (): boolean => this.#log.gaplessFrom > start.floor.end;
+    while (!signal.aborted && !isUseless() && (this.#log.archived?.index ?? 0) < validIndex)
       await delay(clock, pollMs, signal);
-    if (this.#log.gaplessFrom > start.floor.end) return;
+    if (isUseless()) return;
     const { segmentBytes, format } = log.identity;
     await this.#folder.writeBase({ ...start, segmentBytes, format, validIndex, ranges }, timeMs, signal);
     counters.uploadedBytes += start.state.length;

@@ -1,6 +1,6 @@
 import type { ArchiveFolder } from '../../commitlog/archive/folder.ts';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
-import { archiveProblem, type ArchivedHistory } from '../../model/backup/archive.ts';
+import { archiveGapProblem, archiveProblem, type ArchivedHistory } from '../../model/backup/archive.ts';
 import { span } from '../../model/util/figures.ts';
 import { delay } from '../../runtime/clock.ts';
 import { ArchiveRepair } from './archive-repair.ts';
@@ -49,6 +49,8 @@ export class LeaderArchive {
   readonly #findings = new Map<'check' | 'scrub', string>();
   readonly #sinceMs: number;
   #log: LogUploader | undefined;
+  /** Undefined until the leader has read the archive's gaps and bases. */
+  #bases: BaseUploader | undefined;
 
   constructor(context: ArchiveContext, tasks: Tasks) {
     this.context = context;
@@ -87,7 +89,11 @@ export class LeaderArchive {
       (text) => text !== undefined,
     );
     if (failed === undefined && this.#isBehind) texts.push(`is ${span(this.lagMs)} behind the log`);
-    return texts.map((text) => `${archiveProblem} ${text}`);
+    // Only a log that has lost its first entries can have left a gap.
+    if (failed === undefined && this.#bases === undefined && this.context.log.floor.index > 0)
+      texts.push('has not been checked for gaps since this broker became the leader');
+    const problems = texts.map((text) => `${archiveProblem} ${text}`);
+    return this.#bases?.isBeforeGap === true ? [...problems, archiveGapProblem] : problems;
   }
 
   async #run(): Promise<void> {
@@ -101,13 +107,15 @@ export class LeaderArchive {
       await this.#stopIfSuperseded(folder);
       await requireStore(this.context);
       this.#log = new LogUploader(this.context, folder);
+      const bases = new BaseUploader(this.context, history, this.#log);
+      await bases.resume();
       await this.#log.resume();
+      this.#bases = bases;
       await this.#log.writeHead();
     });
-    const log = this.#log;
-    if (history === undefined || log === undefined || signal.aborted) return;
+    const [log, bases] = [this.#log, this.#bases];
+    if (history === undefined || log === undefined || bases === undefined || signal.aborted) return;
     const own = uploadFolder(this.context, history);
-    const bases = new BaseUploader(this.context, history, log);
     const sweepMs = Math.min(
       sweep.longestMs,
       Math.max(sweep.shortestMs, settings.restoreWindowMs / sweep.perWindow),

@@ -14,21 +14,32 @@ export const idleHeadMs = 300_000;
 const uploadsMax = 4;
 const pollMs = 50;
 
+/** A log object, or the record of a gap, that is being uploaded. */
 interface Upload {
   readonly last: LogEnd;
   /** When its first entry was stored. */
-  readonly firstMs: number;
+  readonly firstMs: number | undefined;
   readonly ended: Promise<unknown>;
   outcome?: 'done' | { readonly error: unknown };
 }
 
+function track(content: Pick<Upload, 'last' | 'firstMs'>, request: Promise<void>): Upload {
+  const ended: Promise<void> = request.then(
+    () => void (upload.outcome = 'done'),
+    (error: unknown) => void (upload.outcome = { error }),
+  );
+  const upload: Upload = { ended, ...content };
+  return upload;
+}
+
 /** Uploads the committed log to one history. Uploads may overlap, but never disagree, because committed bytes never change (S74). */
 export class LogUploader {
-  /** The position from which the archived log is known to have no gap. */
-  gaplessFrom = 0;
   readonly #context: ArchiveContext;
   readonly #folder: ArchiveFolder;
+  readonly #uploads: Upload[] = [];
   #archived: LogEnd | undefined;
+  /** The position at which the latest gap ends. */
+  #gapEnd = 0;
   /** When the oldest entry that awaits its upload was stored, even if a gap has since skipped it. */
   #oldestMs: number | undefined;
   /** When the latest upload started, on the monotonic clock. */
@@ -50,6 +61,13 @@ export class LogUploader {
     return this.#archived;
   }
 
+  /** The position from which the archived log has no gap. It includes a gap that is not recorded yet. */
+  get gaplessFrom(): number {
+    const { floor } = this.#context.log;
+    const sent = this.#uploads.at(-1)?.last ?? this.#archived ?? floor;
+    return Math.max(this.#gapEnd, sent.index < floor.index ? floor.end : 0);
+  }
+
   get lagMs(): number {
     return this.#oldestMs === undefined ? 0 : Math.max(0, this.#context.clock.wallMs() - this.#oldestMs);
   }
@@ -65,6 +83,7 @@ export class LogUploader {
     const [own] = archived.index > log.floor.index ? await log.read(archived.index, archived.index, 1) : [];
     if (archived.index > log.floor.index && (own === undefined || !endOf(own).chain.equals(archived.chain)))
       await this.#giveUp(archived);
+    this.#gapEnd = (await this.#folder.gaps(signal)).at(-1)?.end ?? 0;
     this.#archived = archived;
   }
 
@@ -86,7 +105,7 @@ export class LogUploader {
   /** Uploads until the leadership ends or a request fails. After a failure, the next call continues at the first hole. */
   async run(onProgress: () => void): Promise<void> {
     const { clock, signal } = this.#context;
-    const uploads: Upload[] = [];
+    const uploads = this.#uploads;
     try {
       while (!signal.aborted && this.#archived !== undefined) {
         if (this.#confirm(uploads)) onProgress();
@@ -97,7 +116,7 @@ export class LogUploader {
         else uploads.push(upload);
       }
     } finally {
-      await Promise.all(uploads.map(({ ended }) => ended));
+      await Promise.all(uploads.splice(0).map(({ ended }) => ended));
     }
   }
 
@@ -162,30 +181,37 @@ export class LogUploader {
     return uploads.length < before;
   }
 
-  /** Also skips the entries that retention had to delete before they were uploaded. */
   async #findOldest(archived: LogEnd): Promise<void> {
-    const { log, node, logger, signal } = this.#context;
-    const { floor } = log;
-    if (archived.index < floor.index) {
-      await this.#folder.writeGap({ start: archived.end, end: floor.end }, signal);
-      logger.error(
-        { from: archived.index + 1, to: floor.index },
-        'the archive has a gap, because these entries were deleted before they could be uploaded',
-      );
-      this.#archived = floor;
-      this.gaplessFrom = floor.end;
-    }
-    const index = Math.max(archived.index, floor.index);
+    const { log, node } = this.#context;
+    const index = Math.max(archived.index, log.floor.index);
     if (this.#oldestMs !== undefined || node.applied <= index) return;
     const [oldest] = await this.#read(toIndex(index + 1));
     this.#oldestMs = oldest?.storeTimestampMs;
+  }
+
+  /**
+   * Starts to record that retention has deleted the entries between `after` and the floor. The next uploads do not wait for the
+   * record, because retention would delete their entries meanwhile.
+   */
+  #skipToFloor(after: LogEnd): Upload {
+    const { log, logger, signal } = this.#context;
+    const { floor } = log;
+    this.#gapEnd = Math.max(this.#gapEnd, floor.end);
+    const recorded = this.#folder.writeGap({ start: after.end, end: floor.end }, signal).then(() => {
+      logger.error(
+        { from: after.index + 1, to: floor.index },
+        'the archive has a gap, because these entries were deleted before they could be uploaded',
+      );
+    });
+    return track({ last: floor, firstMs: this.#oldestMs }, recorded);
   }
 
   /** Starts to upload the entries after `after`, if they fill an object, complete a segment or have waited long enough. */
   async #start(after: LogEnd): Promise<Upload | undefined> {
     const { log, node, clock, settings, counters, signal } = this.#context;
     const from = toIndex(after.index + 1);
-    if (from > node.applied || from <= log.floor.index) return undefined;
+    if (from <= log.floor.index) return this.#skipToFloor(after);
+    if (from > node.applied) return undefined;
     const { count } = log.fit(from, node.applied, logObjectBytes);
     const to = toIndex(from + count - 1);
     const isDue = clock.monotonicMs() - this.#startedMs >= settings.intervalMs - pollMs;
@@ -198,17 +224,10 @@ export class LogUploader {
     if (first === undefined || newest === undefined) return undefined;
     const [last, data] = [endOf(newest), Buffer.concat(batches.map((batch) => batch.data))];
     const bytes = data.length;
-    const ended = this.#folder.store
+    const stored = this.#folder.store
       .put(this.#folder.logKey({ start: after.end, end: last.end }), data, signal)
-      .then(
-        () => {
-          upload.outcome = 'done';
-          counters.uploadedBytes += bytes;
-        },
-        (error: unknown) => (upload.outcome = { error }),
-      );
-    const upload: Upload = { last, firstMs: first.storeTimestampMs, ended };
-    return upload;
+      .then(() => void (counters.uploadedBytes += bytes));
+    return track({ last, firstMs: first.storeTimestampMs }, stored);
   }
 
   /** Only the header fields of the result may be used. Unlike `read`, `recent` leaves the entry's slab reusable. */

@@ -37,6 +37,9 @@ export interface ArchiveStatus {
 /** Every entry about the archive in `BrokerStatus.problems` starts with this text. Clients select their advice by it. */
 export const archiveProblem = 'its archive';
 
+/** A leader reports this problem from the moment that a gap arises until it has uploaded a base after the gap. */
+export const archiveGapProblem: string = `${archiveProblem} has a gap, because the disk filled up faster than the log was uploaded; a restore stops before the gap until the leader has uploaded the remaining log and a new base`;
+
 /** Brokers recognize each other's refusals by this text. */
 const unavailableText = 'the archive is unavailable';
 

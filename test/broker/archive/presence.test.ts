@@ -77,5 +77,6 @@ test.serial('a history without a marker, as earlier releases wrote it, continues
   scenario.spoil(keysOf(scenario.bucket, '/writable'));
   await scenario.restart();
   await scenario.until(() => keysOf(scenario.bucket, '/writable').length === 1);
+  await scenario.until(() => !problemsOf(scenario.leader).includes('has not been checked for gaps'));
   t.is(problemsOf(scenario.leader), '');
 });
