@@ -1,5 +1,7 @@
 import test from 'ava';
 import { coveredUntil, foreignChanges, type ObjectList } from '../../chaos/live/watch/archive-watch.ts';
+import { stopsAtLaterGap } from '../../chaos/live/watch/copy-problems.ts';
+import { archiveGapProblem } from '../../src/model/backup/archive.ts';
 
 /** Each object is written as `KEY=CONTENT@TIME`. */
 function objects(...all: readonly string[]): ObjectList {
@@ -45,4 +47,12 @@ test('a running cluster only uploads, rewrites its head and deletes what has lef
     'added p/g/1/superseded',
   ]);
   t.is(foreignChanges(before, after).length, 6);
+});
+
+test('C57 excuses a short restore only for a gap that arose after health had passed, and that the leader reports', (t) => {
+  const now = { floorIndex: 400, problems: [archiveGapProblem] };
+  t.true(stopsAtLaterGap(307, { floorIndex: 307 }, now));
+  t.false(stopsAtLaterGap(307, { floorIndex: 308 }, now), 'the gap existed when health passed');
+  t.false(stopsAtLaterGap(307, { floorIndex: 227 }, { ...now, problems: [] }), 'the leader hides the gap');
+  t.false(stopsAtLaterGap(400, { floorIndex: 227 }, now), 'the leader still has the next entry');
 });

@@ -2,6 +2,7 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { FlotillaError } from '../../../src/errors/flotilla-error.ts';
+import { archiveGapProblem } from '../../../src/model/backup/archive.ts';
 import type { BrokerStatus } from '../../../src/model/brokers.ts';
 import { groupBy } from '../../history/get-or-insert.ts';
 import { allEnded, waitFor, WaitError } from '../../host/wait.ts';
@@ -44,7 +45,7 @@ export async function standbyProblems({ brokers, sites }: Deployment): Promise<r
 
 /**
  * Checks that the archive is intact, and that `flotilla backup restore` yields a prefix of each leader's log with the entries that
- * were committed before the call.
+ * were committed before the call, unless it stops at a gap that arose after the call and that the leader reports.
  */
 export async function backupProblems({ brokers, archive }: Deployment): Promise<readonly string[]> {
   if (archive === undefined) return [];
@@ -108,10 +109,28 @@ async function compareRestore(original: Original, archive: LocalArchive): Promis
       return (await readBatches(dataDir, from)).find(({ index }) => index === at)?.chain;
     });
     if (difference === undefined) await flotilla('log', 'verify', dataDir);
+    else if (lastIndex < original.leader.commitIndex) {
+      const now = await waitForLeader(original.probe, { timeoutMs: settleMs });
+      if (stopsAtLaterGap(lastIndex, original.leader, now)) return undefined;
+    }
     return difference;
   } finally {
     await rm(dataDir, { recursive: true, force: true });
   }
+}
+
+/**
+ * Whether a restore ends at `lastIndex` because of a gap that `cluster health` could not have reported before the check, and
+ * reports now. The leader must still have had the next entry at the start of the check, and must have deleted it since.
+ */
+export function stopsAtLaterGap(
+  lastIndex: number,
+  before: Pick<BrokerStatus, 'floorIndex'>,
+  now: Pick<BrokerStatus, 'floorIndex' | 'problems'>,
+): boolean {
+  return (
+    before.floorIndex <= lastIndex && lastIndex < now.floorIndex && now.problems.includes(archiveGapProblem)
+  );
 }
 
 /**
