@@ -45,6 +45,8 @@ const broker = `
     await verify();
     log({ cause: 'SIGKILL', msg });
     await t.throwsAsync(verify('kill'), { code: 'CHECK_FAILED' });
+    log({ cause: 'spawn EBUSY', msg });
+    await verify();
     log({ cause: 'exit code 1', msg });
     await t.throwsAsync(verify('kill-worker'), { code: 'CHECK_FAILED' });
 

@@ -94,6 +94,8 @@ function logOf(file: string): string {
 }
 
 function isExplained(line: string, faults: readonly string[]): boolean {
+  // After a fork, libfiu's thread opens its pipe while the child process duplicates descriptors, which can then fail.
+  if (line.includes('"cause":"spawn EBUSY"')) return true;
   const causes = line.includes('"cause":"SIGKILL"') ? [...kills, ...exhaustions] : exhaustions;
   return faults.some((fault) => causes.includes(fault));
 }
