@@ -38,7 +38,7 @@ test('auto is 0 below four cores, and otherwise half of the cores, at most 8', (
 
 test('auto leaves memory for the core and the budget', (t) => {
   const workers = [0.5, 1, 2, 3].map((size) => autoWorkers({ cores: 64, memoryBytes: size * GiB }));
-  t.deepEqual(workers, [0, 0, 3, 8]);
+  t.deepEqual(workers, [0, 0, 3, 7]);
   t.is(autoWorkers({ cores: 64, memoryBytes: 3 * GiB, budgetBytes: 2 * GiB }), 1);
 });
 

@@ -16,6 +16,8 @@ const reportsPerPassMax = 40;
 const coreFlags = /^(-e|-p|--(eval|print|input-type|inspect))/;
 /** A worker that has been silent for this long gets no new connections, and calls do not wait for it any longer. */
 export const unresponsiveMs = 2000;
+/** With the core's 4 MiB, the objects of the calls in flight outlive the young generation, and collecting them takes a fifth of a worker's time. */
+const youngGeneration = '--max-semi-space-size=16';
 let hasSetpriv: boolean | undefined;
 
 /** The core's handle on the process of one worker. */
@@ -91,9 +93,10 @@ export class WorkerProcess implements Worker {
 
 function spawnWorker(): ChildProcess {
   hasSetpriv ??= spawnSync('setpriv', [...dieWithParent, 'true'], { stdio: 'ignore' }).status === 0;
-  const flags = process.execArgv.filter(
+  const inherited = process.execArgv.filter(
     (word, at, all) => !coreFlags.test(word.startsWith('-') ? word : (all[at - 1] ?? '')),
   );
+  const flags = [...inherited, youngGeneration];
   return fork(mainPath, [], {
     execPath: hasSetpriv ? 'setpriv' : process.execPath,
     execArgv: hasSetpriv ? [...dieWithParent, process.execPath, ...flags] : flags,
