@@ -49,6 +49,7 @@ export class LoadRunner {
     if (this.#warm.has(load)) return;
     this.#warm.add(load);
     await favorCompilers(this.processes, async () => {
+      if (load === classicSends) await this.#fillBacklog();
       for (let left = load.warmUp[this.name]; left > 0; left -= warmUpStep)
         this.#log('warm-up', await this.turn(load, Math.min(left, warmUpStep)));
     });
@@ -70,12 +71,20 @@ export class LoadRunner {
   }
 
   async #completeBacklog(): Promise<void> {
-    const { backlogBytes } = this.#plan;
-    const storedBytes = async (): Promise<number> => (await this.#jvm.run('backlog'))[0] ?? 0;
-    while ((await storedBytes()) < backlogBytes) this.#log('filling', await this.turn(classicSends));
-    await this.#jvm.run('pad', Math.min(logCacheMiB, Math.ceil(backlogBytes / 2 ** 20)));
+    await this.#fillBacklog();
+    await this.#jvm.run('pad', Math.min(logCacheMiB, Math.ceil(this.#plan.backlogBytes / 2 ** 20)));
     this.#isPadded = true;
-    this.#log('backlog', { MiB: (await storedBytes()) / 2 ** 20 });
+    this.#log('backlog', { MiB: (await this.#storedBytes()) / 2 ** 20 });
+  }
+
+  /** This is also most of the warm-up of classic sends. */
+  async #fillBacklog(): Promise<void> {
+    while ((await this.#storedBytes()) < this.#plan.backlogBytes)
+      this.#log('filling', await this.turn(classicSends));
+  }
+
+  async #storedBytes(): Promise<number> {
+    return (await this.#jvm.run('backlog'))[0] ?? 0;
   }
 
   #log(label: string, numbers: Numbers): void {
