@@ -90,7 +90,7 @@ async function prepare(
     setups.push({ ...setup, cluster: await startCluster(setup, options, resources) });
   try {
     await using trial = new ResourceStack();
-    await limitCpu(shared, quotaPercent, trial, 'main thread');
+    await limitCpu(shared, quotaPercent, trial, { scope: 'main thread' });
   } catch (error) {
     log(`  Measuring without CPU quotas, which need root and cgroup v1 (${toError(error).message}).`);
     return { setups, measureMs, signal, quotaPercent: undefined };

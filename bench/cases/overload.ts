@@ -4,7 +4,7 @@ import { toError } from '../../src/errors/flotilla-error.ts';
 import { ResourceStack } from '../../src/lifecycle/resource-stack.ts';
 import { done } from '../overload/client.ts';
 import { budgetMiB, dueIn, stepNumbers, summary, type Recording } from '../overload/figures.ts';
-import { loads, type Load } from '../overload/loads.ts';
+import { loads, type Load, type Scene } from '../overload/loads.ts';
 import type { Sample } from '../overload/open-loop.ts';
 import { closedRate, measureCapacity, record } from '../overload/record.ts';
 import type { BenchCase, CaseContext } from '../support/case.ts';
@@ -12,6 +12,11 @@ import { killOnAbort } from '../support/child.ts';
 import { limitCpu } from '../support/cpu-limit.ts';
 import { formatNumbers, target, type CaseResult } from '../support/result.ts';
 import type { Rig } from '../support/rig.ts';
+
+/** With this multiple of a load's requests in flight, limited disks cause refusals. */
+const overloadFactor = 16;
+/** The length of the warm-up under overload for each gateway worker, as a multiple of `--seconds`. */
+const workerWarmUp = 2;
 
 export const overload: BenchCase = {
   name: 'overload',
@@ -52,21 +57,35 @@ async function measure(load: Load, rig: Rig, context: CaseContext): Promise<Reco
   const sets = [`memory.budgetBytes=${budgetMiB}MiB`];
   const scene = await load.start({ brokers: 3, dataDir, env, sets, logLevel: 'warn', signal }, resources);
   resources.use(killOnAbort(scene.cluster, signal));
-  const warmUpMs = rig.measureMs * (load.warmUp ?? 0.125);
-  // With few requests in flight, V8 also compiles the code that runs once per turn or per log entry.
-  for (const inFlight of [3, load.inFlight])
-    await Promise.all([
-      closedRate(scene.warmUpClient ?? scene.client, inFlight, warmUpMs / 2),
-      closedRate(scene.quiet, 3, warmUpMs / 2),
-    ]);
-  if (load.cpuPercent !== undefined) await limitCpu(scene.cluster, load.cpuPercent, resources, load.cpuScope);
+  const [workers = 0] = context.workers ?? [];
+  await warmUp(scene, load, rig.measureMs, workers);
+  const { cpuPercent, cpuScope: scope } = load;
+  // With a whole limit each, the workers would serve more than the load generator can exceed.
+  if (cpuPercent !== undefined)
+    await limitCpu(scene.cluster, cpuPercent, resources, {
+      scope,
+      workerPercent: cpuPercent / Math.max(1, workers),
+    });
   const measureMs = rig.measureMs * (load.stretch ?? 1);
   const capacity = await measureCapacity(scene, load.inFlight, 0.75 * measureMs);
   if (capacity === 0) throw new Error('no request succeeded in the closed loop');
-  const recording = await record(scene, { capacity, factors, measureMs });
+  const recording = await record(scene, { capacity, factors, measureMs, workers });
   // A graceful stop would first store the brokers' backlog.
   await Promise.all(scene.cluster.brokers.map(({ name }) => scene.cluster.kill(name)));
   return load.closesConnections === true ? { ...recording, disconnects: undefined } : recording;
+}
+
+async function warmUp(scene: Scene, load: Load, measureMs: number, workers: number): Promise<void> {
+  const run = (inFlight: number, ms: number): Promise<unknown> =>
+    Promise.all([
+      closedRate(scene.warmUpClient ?? scene.client, inFlight, ms),
+      closedRate(scene.quiet, 3, ms),
+    ]);
+  // With few requests in flight, V8 also compiles the code that runs once per turn or per log entry.
+  for (const inFlight of [3, load.inFlight]) await run(inFlight, (measureMs * (load.warmUp ?? 0.125)) / 2);
+  // Every worker compiles the code for refusals separately, which would take all of a small host's CPU time during the steps.
+  if (workers > 0 && load.cpuPercent === undefined)
+    await run(overloadFactor * load.inFlight, workerWarmUp * workers * measureMs);
 }
 
 /** Shows how the requests of each step ended, which helps to explain a missed target. */

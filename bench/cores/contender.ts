@@ -51,7 +51,7 @@ export class Contender {
     await using limits = new ResourceStack();
     // An interrupted benchmark exits without waiting for the turn.
     limits.use(addAbortListener(signal, () => void limits[Symbol.asyncDispose]()));
-    await limitCpu(this.setup.cluster, quotaPercent, limits, 'main thread');
+    await limitCpu(this.setup.cluster, quotaPercent, limits, { scope: 'main thread' });
     this.#limited = { limited: { ...(await this.#measure(this.run, ms)), quotaPercent } };
   }
 

@@ -1,4 +1,5 @@
 // Derives the figures and the verdicts from what a run has recorded.
+import { workerBytes } from '../../src/config/gateway-workers.ts';
 import { target, type Measurement, type Numbers } from '../support/result.ts';
 import { done, heldBack } from './client.ts';
 import type { Sample } from './open-loop.ts';
@@ -7,7 +8,7 @@ import type { Sample } from './open-loop.ts';
 export const normalMs = 1000;
 export const budgetMiB = 128;
 /** The memory that the manual recommends for this budget. */
-const residentMiBMax = 4 * budgetMiB;
+const coreMiBMax = 4 * budgetMiB;
 const goodputMin = 0.8;
 const recoverySecondsMax = 5;
 const lagMsMax = 100;
@@ -35,6 +36,8 @@ export interface Recording {
   readonly elections: number;
   readonly budgetUsedMiB: number;
   readonly residentMiB: number;
+  /** The number of gateway workers per broker. */
+  readonly workers: number;
 }
 
 function p99(values: readonly number[]): number {
@@ -94,6 +97,7 @@ export function stepNumbers(recording: Recording, step: Step): Numbers {
 /** Judges the rate and the latency at the last step, and everything else over the whole run. */
 export function summary(recording: Recording): Measurement {
   const { capacity, steps, recoverySeconds, disconnects, elections, budgetUsedMiB, residentMiB } = recording;
+  const residentMiBMax = coreMiBMax + (recording.workers * workerBytes) / 2 ** 20;
   const all = steps.map((step) => stepNumbers(recording, step));
   const last = (name: string): number => all.at(-1)?.[name] ?? Number.NaN;
   const highest = (name: string): number => Math.max(...all.map((numbers) => numbers[name] ?? Number.NaN));

@@ -29,6 +29,8 @@ export interface Plan {
   /** The offered loads, as multiples of the capacity. */
   readonly factors: readonly number[];
   readonly measureMs: number;
+  /** The number of gateway workers per broker. */
+  readonly workers: number;
 }
 
 /** Returns the successful requests per second in a closed loop, measured like a step, so that its start and its end do not count. */
@@ -56,7 +58,7 @@ export async function measureCapacity(
 
 /** Offers each load in turn, without a pause in which the brokers could catch up, and then drops the load. */
 export async function record({ cluster, client, quiet }: Scene, plan: Plan): Promise<Recording> {
-  const { capacity, factors, measureMs } = plan;
+  const { capacity, factors, measureMs, workers } = plan;
   const firstTerm = await highestMetric(cluster, termMetric);
   using budget = new BudgetWatch(cluster);
   using load = new OpenLoop(client);
@@ -77,6 +79,7 @@ export async function record({ cluster, client, quiet }: Scene, plan: Plan): Pro
   await until('the quiet sends', () => quietLoad.samples.every(({ outcome }) => outcome !== undefined), 50);
   return {
     capacity,
+    workers,
     steps,
     load: load.samples,
     quiet: quietLoad.samples,

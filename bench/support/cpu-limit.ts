@@ -8,6 +8,13 @@ const periodMicros = 20_000;
 /** A high weight gives a broker its whole quota even if the host is busy. */
 const shares = 100_000;
 
+interface LimitOptions {
+  /** @default 'process' */
+  readonly scope?: GroupScope | undefined;
+  /** The limit of each gateway worker. @default that of its broker */
+  readonly workerPercent?: number;
+}
+
 /**
  * Limits each broker, and each of its gateway workers, to this percentage of one core, until `resources` is disposed.
  * @throws HostError if the host cannot set the limit
@@ -16,18 +23,17 @@ export async function limitCpu(
   cluster: LocalCluster,
   percent: number,
   resources: ResourceStack,
-  scope: GroupScope = 'process',
+  { scope = 'process', workerPercent = percent }: LimitOptions = {},
 ): Promise<void> {
-  const quota = {
-    'cpu.cfs_period_us': periodMicros,
-    'cpu.cfs_quota_us': Math.round((periodMicros * percent) / 100),
-    'cpu.shares': shares,
-  };
   for (const { name, pid } of cluster.brokers) {
     if (pid === undefined) throw new Error(`${name} is not running`);
     for (const member of [pid, ...workerPids(pid)]) {
       const around = { controller: 'cpu', name: `flotilla-bench-${process.pid}-${member}`, scope } as const;
-      const group = await ControlGroup.around(member, around, quota);
+      const group = await ControlGroup.around(member, around, {
+        'cpu.cfs_period_us': periodMicros,
+        'cpu.cfs_quota_us': Math.round((periodMicros * (member === pid ? percent : workerPercent)) / 100),
+        'cpu.shares': shares,
+      });
       resources.defer(() => group.remove());
     }
   }

@@ -8,7 +8,7 @@ import { integer } from './quantity.ts';
 
 const MiB = 2 ** 20;
 /** The memory of a worker under load, without its part of the memory budget. */
-const workerBytes = 256 * MiB;
+export const workerBytes: number = 256 * MiB;
 /** The memory that is left to the core for its heap and its caches. */
 const coreBytes = 768 * MiB;
 const maxWorkers = 64;

@@ -25,6 +25,7 @@ const healthy: Recording = {
   elections: 0,
   budgetUsedMiB: 20,
   residentMiB: 200,
+  workers: 0,
 };
 
 test('each fault misses its own target and no other', (t) => {
@@ -38,6 +39,7 @@ test('each fault misses its own target and no other', (t) => {
     ['memory', { budgetUsedMiB: 129 }],
     ['memory', { budgetUsedMiB: Number.NaN }],
     ['memory', { residentMiB: 513 }],
+    ['memory', { residentMiB: 1025, workers: 2 }],
     ['recovery', { recoverySeconds: 5.1 }],
     ['connections', { disconnects: 1 }],
     ['capacity', { capacity: 70 }],
