@@ -115,7 +115,7 @@ function overflow(request: ReceiveRequest) {
     leader,
     session,
     cancel: (id: number) => write(noticeCode.cancelReceive, 0, (writer) => writer.u32(id)),
-    async replies(): Promise<(number | undefined)[]> {
+    replies: async (): Promise<(number | undefined)[]> => {
       for (let turn = 0; turn < 5; turn += 1) {
         clock.advance(1);
         await setImmediate();
