@@ -48,7 +48,8 @@ export interface Diverted {
 const handshakeMs = 10_000;
 /** The first byte of every TLS connection. Plaintext HTTP starts with a letter, so this byte distinguishes the two. */
 const tlsHandshake = 0x16;
-export const congestedCause = 'devices log in faster than the broker can verify their passwords';
+export const congestedCause =
+  'devices log in faster than the broker can complete their handshakes and verify their passwords';
 const generatedAdvice = '; if the client verifies certificates, set tls.certFile and tls.keyFile';
 
 export function isTlsHandshake(head: Buffer): boolean {

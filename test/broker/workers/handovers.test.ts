@@ -6,6 +6,7 @@ import test, { type ExecutionContext } from 'ava';
 import { Handovers, handoverWaitMs, type Recipient } from '../../../src/broker/workers/core/handovers.ts';
 import type { Handover } from '../../../src/broker/workers/link/protocol.ts';
 import { laneAlpn, preface } from '../../../src/net/lane/frames.ts';
+import { congestedCause, type PortTls } from '../../../src/net/sniffing-port.ts';
 import { FakeClock } from '../../support/fake-clock.ts';
 import { until } from './support.ts';
 
@@ -30,7 +31,7 @@ class FakeWorker implements Recipient {
   }
 }
 
-async function setUp(t: ExecutionContext, count: number) {
+async function setUp(t: ExecutionContext, count: number, congestible: Partial<PortTls> = {}) {
   const workers = Array.from({ length: count }, () => new FakeWorker());
   const pool = { available: workers };
   const clock = new FakeClock();
@@ -40,6 +41,7 @@ async function setUp(t: ExecutionContext, count: number) {
     required: false,
     clientCertificates: false,
     isTrustedProxy: () => true,
+    ...congestible,
     onRejected: (_host: string, cause: string) => void rejected.push(cause),
   };
   const serve = (socket: Socket): void =>
@@ -84,6 +86,22 @@ test('the core serves lanes, and every connection while it has no worker', async
   send('other');
   await until(() => served.length === 3);
   t.deepEqual(served, [preface.toString(), 'secure lane', 'other']);
+});
+
+test('a port for devices refuses new connections while older ones wait long for a worker', async (t) => {
+  const { workers, clock, rejected, sendTls } = await setUp(t, 1, {
+    required: true,
+    isCongested: () => false,
+  });
+  const [busy = new FakeWorker()] = workers;
+  busy.isReading = false;
+  sendTls();
+  sendTls();
+  await until(() => clock.pending > 0);
+  clock.advance(handoverWaitMs / 2);
+  sendTls();
+  await until(() => rejected.length > 0);
+  t.deepEqual(rejected, [congestedCause]);
 });
 
 test('no byte is lost if a worker dies or stalls before it has taken a connection', async (t) => {

@@ -8,6 +8,8 @@ import type { WorkerProcess } from './worker-process.ts';
 /** How long a connection may wait for a worker. After that, its client may be about to give up. */
 export const handoverWaitMs = 1000;
 const sweepMs = 100;
+/** A port counts as congested while a connection has waited this long. */
+const backloggedMs = 300;
 const busyCause = 'clients connect faster than the gateway workers can accept them';
 
 export type Recipient = Pick<WorkerProcess, 'lastReport' | 'canTake' | 'pass'>;
@@ -47,7 +49,7 @@ export class Handovers {
     const isCongested = (): boolean => {
       const { available } = this.#pool;
       if (available.length === 0) return tls?.isCongested?.() === true;
-      return available.every(({ lastReport }) => lastReport.areLoginsCongested);
+      return this.#isBacklogged || available.every(({ lastReport }) => lastReport.areLoginsCongested);
     };
     return TcpPort.listen(address, accept, {
       ...options,
@@ -63,6 +65,12 @@ export class Handovers {
     this.#dispatch();
     for (let waitedMs = 0; this.#passing > 0 && waitedMs < handoverWaitMs; waitedMs += sweepMs)
       await delay(this.#clock, sweepMs);
+  }
+
+  /** Refusing a new connection at once costs the core much less than reading its first bytes and refusing it later. */
+  get #isBacklogged(): boolean {
+    const [oldest] = this.#waiting;
+    return oldest !== undefined && this.#sweptMs - oldest.arrivedMs >= backloggedMs;
   }
 
   get #hasWorkers(): boolean {
