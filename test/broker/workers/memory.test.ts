@@ -101,6 +101,19 @@ async function broker(limitBytes = 32 * messageBytes) {
 const reserved = (uploads: readonly Upload[]): Upload[] =>
   uploads.filter(({ state }) => state === 'reserved');
 
+test('a worker without waiting clients learns of a small drop only within a second', async (t) => {
+  const { core, a, clock } = await broker();
+  core.consume(1);
+  await settle(clock);
+  t.is(a.budget.others.bytes.deliveries, messageBytes);
+  for (const holder of core.holders) holder.close();
+  await settle(clock);
+  t.is(a.budget.others.bytes.deliveries, messageBytes);
+  clock.advance(exactEveryMs);
+  await settle(clock);
+  t.is(a.budget.others.bytes.deliveries, 0);
+});
+
 test('one worker can use the whole limit for deliveries, which a dead worker releases', async (t) => {
   const { core, a, b, clock } = await broker();
   a.consume(20);

@@ -131,8 +131,21 @@ export class BudgetHub {
   }
 
   #publish(stepBytes: number): void {
-    for (const [link, member] of this.#members)
-      if (differs(this.#othersOf(member), member.sent, stepBytes)) this.#send(link, member, false);
+    for (const [link, member] of this.#members) {
+      const others = this.#othersOf(member);
+      if (stepBytes > 0) this.#ignoreSmallDrops(others, member);
+      if (differs(others, member.sent, stepBytes)) this.#send(link, member, false);
+    }
+  }
+
+  /**
+   * A reader in the core takes and frees a few MiB for each response, which would otherwise wake every worker twice. An overestimate
+   * of deliveries is harmless, because they wait instead of being refused.
+   */
+  #ignoreSmallDrops({ bytes }: BudgetUsage, { usage, sent }: Member): void {
+    const { deliveries } = sent.bytes;
+    if (usage.waiting.deliveries === 0 && deliveries <= unconfirmedShare * this.#local.budget.limitBytes)
+      bytes.deliveries = Math.max(bytes.deliveries, deliveries);
   }
 
   #send(link: Link, member: Member, confirms: boolean): void {
