@@ -169,10 +169,10 @@ test('messages that are already held or reserved do not wait for a confirmation'
   const { a } = await broker();
   a.link.exit();
   const records = [randomBytes(messageBytes)];
-  const [first, held, reserved] = [1, 2, 3].map(() => new Admission(() => undefined, a.deliveries));
+  const [first, held, reserving] = [1, 2, 3].map(() => new Admission(() => undefined, a.deliveries));
   first?.admitNow(records);
-  reserved?.grant();
-  const admitted = Promise.all([held?.admit(records), reserved?.admit([randomBytes(messageBytes)])]);
+  reserving?.grant();
+  const admitted = Promise.all([held?.admit(records), reserving?.admit([randomBytes(messageBytes)])]);
   const results = await Promise.race([admitted, nextTurn([])]);
   t.deepEqual(
     results.map((result) => result?.length),
