@@ -13,6 +13,15 @@ import type { ClientList, MissingPart } from './types/inventory.ts';
 
 type ServerRecord = ClientRecord & Pick<ClientConnection, 'server'>;
 
+const unresponsiveWorker = {
+  code: 'UNREACHABLE',
+  reason: 'has a gateway worker that did not respond',
+} as const;
+const fullRegistry = {
+  code: 'LIMIT_EXCEEDED',
+  reason: 'has more clients, or a client with more topics, than it records',
+} as const;
+
 /** Queries every broker and NameServer for its clients, and merges the records of each client. */
 export async function listClients(
   groups: readonly BrokerGroupInfo[],
@@ -30,11 +39,7 @@ export async function listClients(
     );
     if (response === undefined) return [];
     if (response.isTruncated)
-      truncated.push({
-        name,
-        code: 'LIMIT_EXCEEDED',
-        reason: 'has more clients, or a client with more topics, than it records',
-      });
+      truncated.push({ name, ...(response.hasUnresponsiveWorker ? unresponsiveWorker : fullRegistry) });
     // The first broker that names a NameServer also fetches that NameServer's clients.
     const discovered = response.nameServers.filter((address) => !nameServers.has(address));
     for (const address of discovered) nameServers.add(address);

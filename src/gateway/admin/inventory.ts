@@ -49,7 +49,7 @@ export class Inventory {
       nameServer === ''
         ? done(await listClients(this.#state))
         : await (local.nameServers?.list(nameServer, limits) ?? notBroker);
-    return mapDone(listing, ({ records, isTruncated }) => {
+    return mapDone(listing, ({ records, isTruncated, hasUnresponsiveWorker = false }) => {
       const visible = records.flatMap((record) => visiblePart(record, this.#rights) ?? []);
       const found = visible.filter((record) => matches(record, filter));
       const ids = new Set(found.map(({ id }) => id));
@@ -58,6 +58,7 @@ export class Inventory {
         records: found,
         isTruncated:
           isTruncated || candidates.some((record) => mayMatch(record, filter) && !ids.has(record.id)),
+        hasUnresponsiveWorker,
         nameServers: local.nameServers?.addresses ?? [],
       };
     });

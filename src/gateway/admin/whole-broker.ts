@@ -26,6 +26,7 @@ export async function listClients({ siblings, registry }: GatewayState): Promise
   return {
     records: listings.flatMap(({ records }) => records),
     isTruncated: !isComplete || listings.some(({ isTruncated }) => isTruncated),
+    hasUnresponsiveWorker: !isComplete,
   };
 }
 

@@ -30,8 +30,10 @@ export interface TrackedClient {
 
 export interface ClientListing {
   readonly records: readonly ClientRecord[];
-  /** Whether clients are missing from `records` because the registry was full. */
+  /** Whether clients are missing from `records` because a registry was full or a gateway worker did not respond. */
   readonly isTruncated: boolean;
+  /** @default false */
+  readonly hasUnresponsiveWorker?: boolean;
 }
 
 /** The state that the registry shares with its entries. */

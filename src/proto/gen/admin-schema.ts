@@ -765,6 +765,7 @@ export const adminMessages = {
     { name: 'records', number: 1, type: 'ClientRecord', label: 'repeated' },
     { name: 'isTruncated', number: 2, type: 'bool', label: 'single' },
     { name: 'nameServers', number: 3, type: 'string', label: 'repeated' },
+    { name: 'hasUnresponsiveWorker', number: 4, type: 'bool', label: 'single' },
   ],
   ClientRecord: [
     { name: 'id', number: 1, type: 'string', label: 'single' },

@@ -428,7 +428,7 @@ test('each process lists the clients of all processes, and reports a missing wor
   addStopped();
   const listing = core.caller.inventory.clients(everyClient, limits);
   clock.advance(1000);
-  t.true(valueOf(await listing).isTruncated);
+  t.like(valueOf(await listing), { isTruncated: true, hasUnresponsiveWorker: true });
 });
 
 test('a process disconnects the clients of another', async (t) => {

@@ -150,6 +150,18 @@ test('a size counts each pack once, and starts at zero when the topic is recreat
   await t.throwsAsync(admin.clients({ topic: '' }), { code: 'INVALID_ARGUMENT' });
 });
 
+test('an incomplete list names an unresponsive gateway worker as its cause', async (t) => {
+  using client = new AdminClient({ addresses: [address] });
+  const response = { records: [], nameServers: [], isTruncated: true, hasUnresponsiveWorker: true };
+  const stalled = Object.assign(client, { call: () => Promise.resolve(response) });
+  const brokers = [{ name: 'a', clientAddress: address, peerAddress: '', live: true }];
+  const group = { name: 'g0', term: 1, leader: 'a', brokers, topics: new Map() };
+  const { missing } = await listClients([group], (_, query) => query(stalled), {});
+  t.deepEqual(missing, [
+    { name: 'a', code: 'UNREACHABLE', reason: 'has a gateway worker that did not respond' },
+  ]);
+});
+
 test('a broker that lacks the request is reported as too old', async (t) => {
   const clientAddress = `127.0.0.1:${await freePort()}`;
   await using _server = await GrpcServer.listen(clientAddress, []);
