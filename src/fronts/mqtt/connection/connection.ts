@@ -118,6 +118,7 @@ export class Connection implements HeldConnection, LinkListener, Recipient, Subm
       maxKeepAliveSeconds: this.#context.maxKeepAliveSeconds,
     });
     this.#subscriber = subscribers.attach(this, session);
+    if (this.#subscriber.hasSubscriptions) this.#tracked.consumes(this.#context.store.topic, '');
     this.#holdPackets(false);
   }
 

@@ -34,6 +34,7 @@ export interface Recipient {
 
 /** Delivers the messages of one connection's subscriptions. */
 export interface Subscriber {
+  readonly hasSubscriptions: boolean;
   /**
    * Subscribes, sends each SUBACK, and calls `then` in a later microtask or turn. The caller must hold back the client's packets until
    * then, so that they take effect in order and a PUBLISH that follows the SUBSCRIBE reaches the new subscription.

@@ -101,6 +101,10 @@ export class SessionSubscriber implements Subscriber, WindowOwner, CursorOwner, 
     return this.recipient.clientId;
   }
 
+  get hasSubscriptions(): boolean {
+    return this.subscriptions.size > 0;
+  }
+
   /** Shared subscriptions leave half of the window to the session's other subscriptions, so that they cannot starve them. */
   get acceptsShared(): boolean {
     if (this.#changeCount > 0 || this.#cursor.hasResends) return false;

@@ -201,6 +201,22 @@ test('a connection is listed among the clients until it closes', async (t) => {
   await within(60_000, async () => (await listed()).length === 0, 'the client is no longer listed');
 });
 
+test('a resumed session is listed as a consumer if it has subscriptions', async (t) => {
+  const { mqttAddress, flotilla } = await startMqttBroker(t);
+  const stored = { clean: false, properties: { sessionExpiryInterval: 3600 } };
+  for (const clientId of ['app', 'sensor']) {
+    const { mqtt } = await connectClient(t, mqttAddress, { ...stored, clientId });
+    await mqtt.subscribeAsync('a', { qos: 0 });
+    if (clientId === 'sensor') await mqtt.unsubscribeAsync('a');
+    await mqtt.endAsync();
+    await connectClient(t, mqttAddress, { ...stored, clientId });
+  }
+  t.like((await flotilla.admin.clients()).clients, [
+    { id: 'app', consumes: [{ topic: 'mqtt', group: '' }] },
+    { id: 'sensor', consumes: { length: 0 } },
+  ]);
+});
+
 test('an exceeded quota delays only publishes, which are stored once it is raised', async (t) => {
   const { mqttAddress, flotilla } = await startMqttBroker(t);
   const publisher = new RawClient(t, mqttAddress, 4);

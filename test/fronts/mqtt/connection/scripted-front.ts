@@ -122,6 +122,7 @@ export class ScriptedFront implements Disposable {
     };
     const subscribers: Subscribers = {
       attach: () => ({
+        hasSubscriptions: false,
         subscribe: ignore,
         unsubscribe: ignore,
         acknowledge: ignore,
