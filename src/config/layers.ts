@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { FlotillaError } from '../errors/flotilla-error.ts';
 import { nearest, typoOf } from '../errors/nearest.ts';
-import type { KeyTable } from './keys.ts';
+import { brokerKeys, namesrvKeys, type KeyTable } from './keys.ts';
 import { decodeText } from './text-file.ts';
 import { parseYaml } from './yaml-text.ts';
 
@@ -27,6 +27,10 @@ function invalid(message: string): FlotillaError {
 }
 
 function unknownKey(key: string, origin: string, known: Iterable<string>): FlotillaError {
+  if (Object.hasOwn(brokerKeys, key) || Object.hasOwn(namesrvKeys, key))
+    return invalid(
+      `${origin}: unknown key "${key}"; it applies only to ${key in brokerKeys ? 'brokers' : 'NameServers'}`,
+    );
   const suggestion = nearest(key, known);
   return invalid(
     `${origin}: unknown key "${key}"${suggestion === undefined ? '' : `, did you mean "${suggestion}"?`}`,

@@ -208,6 +208,16 @@ test('a whole broker fits in a file', (t) => {
   });
 });
 
+test("a NameServer refuses a broker's key, and says that it applies only to brokers", (t) => {
+  withFile('gateway: { workers: auto }', (file) => {
+    for (const source of [{ file }, { sets: ['gateway.workers=2'] }])
+      t.regex(
+        refusal(() => resolve(namesrvKeys, { env: {}, ...source })),
+        /unknown key "gateway\.workers"; it applies only to brokers$/,
+      );
+  });
+});
+
 test('an unknown key is refused with its source and the nearest known key', (t) => {
   withFile('raft: { electionTimout: 2s }', (file) => {
     const message = refusal(() => broker({ file }));
