@@ -7,7 +7,7 @@ import { optionalProtocols } from '../net/optional-ports.ts';
 import { brokerKeys, type Values } from './keys.ts';
 import { resolve, settingsOf, type Sources } from './resolve.ts';
 import { readDashboard } from './dashboard-config.ts';
-import { resolveWorkers, thisMachine } from './gateway-workers.ts';
+import { autoWorkersText, resolveWorkers, thisMachine } from './gateway-workers.ts';
 import { readMqtt } from './mqtt-config.ts';
 import { readSecurity } from './security-config.ts';
 import { securityWarnings } from './security-warnings.ts';
@@ -124,6 +124,7 @@ export function resolveBrokerConfig(sources: Sources): BrokerConfig & BrokerProc
   checkDiskLimits(values);
   for (const warning of [...reachabilityWarnings(values), ...securityWarnings(values)])
     sources.onWarning?.(warning);
+  const machine = thisMachine(values['memory.budgetBytes']);
   return {
     clusterName: values.cluster,
     group: values.group,
@@ -181,11 +182,8 @@ export function resolveBrokerConfig(sources: Sources): BrokerConfig & BrokerProc
     separateQueuesAndTopics: values.separateQueuesAndTopics,
     maxDelayMs: values['messages.maxDelay'],
     memoryBudgetBytes: values['memory.budgetBytes'],
-    gatewayWorkers: resolveWorkers(
-      values['gateway.workers'],
-      thisMachine(values['memory.budgetBytes']),
-      sources.onWarning,
-    ),
+    gatewayWorkers: resolveWorkers(values['gateway.workers'], machine, sources.onWarning),
+    ...(values['gateway.workers'] === 'auto' && { autoWorkersText: autoWorkersText(machine) }),
     immediateRedeliveries: values['consumerGroups.immediateRedeliveries'],
     limits: {
       maxLeasesPerQueue: values['limits.leasesPerQueue'],

@@ -50,10 +50,31 @@ function workersThatFit({ memoryBytes, budgetBytes = defaultBudgetBytes(memoryBy
   return Math.max(0, Math.floor((memoryBytes - budgetBytes - coreBytes) / workerBytes));
 }
 
+function memoryText({ memoryBytes }: Machine): string {
+  return formatBytes(Math.floor(memoryBytes / MiB) * MiB);
+}
+
+function autoChoice(machine: Machine): { readonly workers: number; readonly reason: string } {
+  const { cores, platform } = machine;
+  if (platform === 'win32') return { workers: 0, reason: 'workers are not supported on Windows' };
+  if (cores < minAutoCores)
+    return { workers: 0, reason: `it needs at least ${minAutoCores} cores, and the broker may use ${cores}` };
+  const workers = Math.min(Math.floor(cores / 2), maxAutoWorkers);
+  const fitting = workersThatFit(machine);
+  return fitting < workers
+    ? { workers: fitting, reason: `no more fit in ${memoryText(machine)} of memory` }
+    : { workers, reason: `it uses half of the broker's ${cores} cores, up to ${maxAutoWorkers}` };
+}
+
 /** Returns the number of workers that `gateway.workers: auto` starts. */
 export function autoWorkers(machine: Machine): number {
-  if (machine.platform === 'win32' || machine.cores < minAutoCores) return 0;
-  return Math.min(Math.floor(machine.cores / 2), maxAutoWorkers, workersThatFit(machine));
+  return autoChoice(machine).workers;
+}
+
+/** Returns the log line that says how many workers `gateway.workers: auto` starts, and why. */
+export function autoWorkersText(machine: Machine): string {
+  const { workers, reason } = autoChoice(machine);
+  return `gateway.workers: auto starts ${workers} ${workers === 1 ? 'worker' : 'workers'}, because ${reason}`;
 }
 
 /** Resolves `gateway.workers` to a number. @throws FlotillaError CONFIG_INVALID */
@@ -71,7 +92,7 @@ export function resolveWorkers(
   const fitting = workersThatFit(machine);
   if (setting > fitting)
     onWarning?.(
-      `gateway.workers: ${setting} is more than the ${fitting} that fit in ${formatBytes(Math.floor(machine.memoryBytes / MiB) * MiB)} of memory; a worker needs up to ${formatBytes(workerBytes)} under load, in addition to ${formatBytes(coreBytes)} for the core and memory.budgetBytes; add memory or use fewer workers`,
+      `gateway.workers: ${setting} is more than the ${fitting} that fit in ${memoryText(machine)} of memory; a worker needs up to ${formatBytes(workerBytes)} under load, in addition to ${formatBytes(coreBytes)} for the core and memory.budgetBytes; add memory or use fewer workers`,
     );
   return setting;
 }

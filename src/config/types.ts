@@ -355,4 +355,6 @@ export interface ProcessSettings {
 export interface BrokerProcessSettings extends ProcessSettings {
   /** How long classic clients may take to move away after SIGTERM. @default 35 s */
   readonly drainTimeoutMs: number;
+  /** If `gateway.workers` is `auto`, the log line that explains the number of workers. */
+  readonly autoWorkersText?: string;
 }

@@ -1,7 +1,12 @@
 import test from 'ava';
 import { resolveBrokerConfig } from '../../src/config/broker-config.ts';
 import { availableCores } from '../../src/config/cpu-limit.ts';
-import { autoWorkers, resolveWorkers, thisMachine } from '../../src/config/gateway-workers.ts';
+import {
+  autoWorkers,
+  autoWorkersText,
+  resolveWorkers,
+  thisMachine,
+} from '../../src/config/gateway-workers.ts';
 import { namesrvKeys } from '../../src/config/keys.ts';
 import { resolve } from '../../src/config/resolve.ts';
 import { heapGrowthBytes } from '../../src/net/memory/heap.ts';
@@ -40,6 +45,29 @@ test('auto leaves memory for the core and the budget', (t) => {
   const workers = [0.5, 1, 2, 3].map((size) => autoWorkers({ cores: 64, memoryBytes: size * GiB }));
   t.deepEqual(workers, [0, 0, 3, 7]);
   t.is(autoWorkers({ cores: 64, memoryBytes: 3 * GiB, budgetBytes: 2 * GiB }), 1);
+});
+
+test('auto explains the number that it chose', (t) => {
+  const memoryBytes = 64 * GiB;
+  const machines = [
+    { cores: 2, memoryBytes },
+    { cores: 6, memoryBytes },
+    { cores: 64, memoryBytes: 3 * GiB, budgetBytes: 2 * GiB },
+    { cores: 6, memoryBytes, platform: 'win32' },
+  ] as const;
+  t.deepEqual(
+    machines.map((machine) => autoWorkersText(machine)),
+    [
+      'gateway.workers: auto starts 0 workers, because it needs at least 4 cores, and the broker may use 2',
+      "gateway.workers: auto starts 3 workers, because it uses half of the broker's 6 cores, up to 8",
+      'gateway.workers: auto starts 1 worker, because no more fit in 3GiB of memory',
+      'gateway.workers: auto starts 0 workers, because workers are not supported on Windows',
+    ],
+  );
+  const texts = ['auto', '0'].map(
+    (value) => resolveBrokerConfig({ env: {}, flags, sets: [`gateway.workers=${value}`] }).autoWorkersText,
+  );
+  t.deepEqual(texts, [autoWorkersText(thisMachine()), undefined]);
 });
 
 test('the heaps of a core and its workers may together grow by an eighth of the memory', (t) => {

@@ -12,6 +12,7 @@ export async function startBroker(options: Record<string, unknown>): Promise<voi
   const tail = new LogTail();
   const logger = createLogger(config.logLevel, { broker: config.name }, tail);
   for (const warning of warnings) logger.warn(warning);
+  if (config.autoWorkersText !== undefined) logger.info(config.autoWorkersText);
   if (config.sabotage.length > 0) {
     logger.fatal(
       { sabotage: config.sabotage },
