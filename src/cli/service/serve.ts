@@ -84,7 +84,9 @@ function stopRequested(options: Serve): Promise<string> {
 /** Keeps the service running if its terminal is closed or its stderr is blocked. */
 function standAlone({ logger, what }: Serve): void {
   process.on('SIGHUP', () =>
-    logger.info(`SIGHUP: the terminal was closed; the ${what} keeps running until SIGTERM`),
+    logger.info(
+      `SIGHUP is ignored: the ${what} keeps running until SIGTERM; it reloads ${what === 'broker' ? 'the key namesrv and ' : ''}its TLS files without a signal, and other configuration changes need a restart`,
+    ),
   );
   // Send Node.js warnings to the logger. By default they go to stderr, where a write can block the process.
   process.removeAllListeners('warning');
