@@ -40,6 +40,8 @@ interface Name {
  * one of the two threads.
  */
 export class HostResolver {
+  /** Another source for the names that this resolver has not resolved yet. The earlier answer wins. */
+  fallback: ((host: string) => Promise<Answer>) | undefined;
   readonly #lookUp: (host: string) => Promise<Answer>;
   readonly #now: () => number;
   readonly #threads: Slots;
@@ -59,7 +61,10 @@ export class HostResolver {
     const name = this.#name(host);
     const { startMs, answer } = this.#refresh(name);
     const { known } = name;
-    if (known === undefined) return answer;
+    if (known === undefined)
+      return this.fallback === undefined
+        ? answer
+        : Promise.any([answer, this.fallback(host)]).catch(() => answer);
     const leftMs = startMs + patienceMs - this.#now();
     if (leftMs <= 0) return Promise.resolve(known);
     return new Promise((resolve) => {

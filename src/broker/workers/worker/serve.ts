@@ -11,6 +11,7 @@ import { Metrics } from '../../../metrics/metrics.ts';
 import { Refusals } from '../../../metrics/refusals.ts';
 import { RpcTimes } from '../../../metrics/rpc-times.ts';
 import { SendTimes } from '../../../metrics/send-times.ts';
+import { hostResolver } from '../../../net/host-resolver.ts';
 import { availableBytes, memoryBudget } from '../../../net/memory/budget.ts';
 import { systemClock as clock } from '../../../runtime/clock.ts';
 import { processMemory } from '../../../runtime/process-memory.ts';
@@ -23,6 +24,7 @@ import { followAccounts } from '../shared/accounts.ts';
 import { followBrokerState } from '../shared/broker-state.ts';
 import { joinClassicUsage } from '../shared/classic-usage.ts';
 import { followConfig } from '../shared/config.ts';
+import { joinHosts } from '../shared/hosts.ts';
 import { coreProcess } from '../shared/local-process.ts';
 import { joinSiblings } from '../shared/siblings.ts';
 import { coreStatistics } from '../shared/statistics.ts';
@@ -43,6 +45,7 @@ export async function serveInWorker(
 ): Promise<AsyncDisposable> {
   const stack = new ResourceStack();
   memoryBudget.configure(config.memoryBudgetBytes);
+  joinHosts(core.link, hostResolver);
   const inherited = followKeys(core, keys);
   const security = await Security.open(config.security, { clock, stack, logger, inherited });
   stack.use(joinBudget(core.link, clock));
