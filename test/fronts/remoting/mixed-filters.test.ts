@@ -1,4 +1,3 @@
-import { once } from 'node:events';
 import test from 'ava';
 import { heartbeat } from '../../../src/classic-client/requests/membership.ts';
 import { checkHealth } from '../../../src/cli/cluster/health.ts';
@@ -53,6 +52,9 @@ test.serial(
     const sms = start('sms');
     await within(20_000, () => handled.length === 600, 'the second worker gets its jobs');
     t.deepEqual([...new Set(handled)], ['email email', 'sms sms']);
+    // The process emits the warning only once, for whichever worker learns of the expiry first.
+    const warnings: string[] = [];
+    process.on('warning', ({ message }) => warnings.push(message));
     await sms.close();
     await send('sms');
     await within(
@@ -61,9 +63,8 @@ test.serial(
       'the filter expires',
     );
     await email.close();
-    const warned = once(process, 'warning');
     start('email');
-    t.regex(String(await warned), /"tag sms" has no consumer/);
+    await within(20_000, () => warnings.join().includes('"tag sms" has no consumer'), 'a worker is warned');
   },
 );
 
