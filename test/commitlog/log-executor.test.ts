@@ -271,13 +271,19 @@ test('S22 the name of a new segment is durable before any entry in it is', async
   executor.finish();
   const next = '00000000000000065536';
   const steps = done.filter((what) => what.includes(next) || what.startsWith('sync names'));
-  t.deepEqual(steps, [
-    `sync ${next}`,
-    'sync names in commitlog',
-    `write ${next}`,
-    `zero ${next}`,
-    `sync ${next}`,
-  ]);
+  t.deepEqual(steps, ['sync names in commitlog', `write ${next}`, `zero ${next}`, `sync ${next}`]);
+});
+
+test('a write group that starts a segment waits for only three syncs', async (t) => {
+  const { executor, done } = await open(t, { clock: new FakeClock() });
+  executor.execute(data(Buffer.alloc(100, 1), 0, 5), 0, 100);
+  executor.execute(data(Buffer.alloc(100, 1), segmentBytes, 6), 0, 100);
+  executor.writeRun();
+  executor.finish();
+  t.deepEqual(
+    done.filter((step) => step.startsWith('sync')),
+    [`sync ${segment}`, 'sync names in commitlog', 'sync 00000000000000065536'],
+  );
 });
 
 test('S22 a large write is not followed by zeros, and small writes share theirs', async (t) => {

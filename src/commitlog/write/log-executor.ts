@@ -119,11 +119,7 @@ export class LogExecutor {
         counters[counter.lastSyncMs] = ms;
         syncTimes.add(ms);
       },
-      onRoll: (base) => {
-        // Sync the flush mark without advancing it, because the newest entry may not be on disk yet.
-        if (!skipFsync) this.#markSlots.sync();
-        onRolled(base);
-      },
+      onRoll: onRolled,
     });
   }
 

@@ -140,7 +140,7 @@ export class SegmentWriter {
     this.#fileBytes = file.size;
     this.#allocated = 0;
     if (!isNew) return file;
-    if (this.#options.sync) file.sync();
+    // Every write waits for the syncs of a roll. The file needs none yet, because the sync of its first data covers it.
     this.#syncDirectory();
     onRoll(base);
     return file;
