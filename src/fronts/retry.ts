@@ -35,7 +35,9 @@ export async function retry<T>(
     retriesOn(failure) || (isUncertain && isOverQuota(failure));
   for (let backoffMs = firstBackoffMs; ; backoffMs = Math.min(2 * backoffMs, backoffMsMax)) {
     const attempt = operationLimits(clock, { deadlineMs: Infinity, cancellation: signal }, bytes);
-    const outcome = await call({ deadlineMs: Math.min(attempt.deadlineMs, endMs()), signal });
+    const deadlineMs = Math.min(attempt.deadlineMs, endMs());
+    // A retry needs a whole commit of its own, so giving up on a slow leader that still responds would fail every attempt.
+    const outcome = await call({ deadlineMs, graceMs: endMs() - deadlineMs, signal });
     if (outcome.kind === 'done') return outcome;
     if (isWriteQueueRefusal(outcome)) timeoutAtMs = clock.monotonicMs() + limits.timeoutMs;
     isUncertain ||= outcome.kind === 'unknown';

@@ -28,6 +28,20 @@ test('requests whose responses are lost take effect once and in order', async (t
   t.deepEqual([await app.browse('in'), await app.browse('out'), [...faults.loses]], [[], ['C'], []]);
 });
 
+test('a send succeeds if every commit takes 3 seconds', async (t) => {
+  const groups = await startGroups(t, 'g0');
+  const app = await startFront(t, groups).front.connect();
+  await app.send('in', 'fast');
+  const { leader } = groups.world('g0');
+  const run = leader.run.bind(leader);
+  leader.run = (operation, request, reply) =>
+    run(operation, request, (outcome) =>
+      operation.name === 'send' ? void setTimeout(() => reply(outcome), 3000) : reply(outcome),
+    );
+  await app.send('in', 'slow');
+  t.deepEqual(await app.browse('in'), ['fast', 'slow']);
+});
+
 for (const hasElection of [false, true])
   test(`a lost broker's names and messages are freed, and a live one's are not${hasElection ? ', after an election' : ''}`, async (t) => {
     const groups = await startGroups(t, 'g0');

@@ -64,11 +64,11 @@ export class TopicWriter {
     const { caller, retry } = this.#context;
     let attempts = 0;
     const send = (): Promise<Outcome<unknown>> =>
-      retry(({ deadlineMs, signal }) => {
+      retry((limits) => {
         const isFirstAttempt = (attempts += 1) === 1;
         return caller.sender.send(
           isFirstAttempt ? messages : forRetry(messages),
-          { deadlineMs, signal, isFirstAttempt: isFirstAttempt && !mayBeDuplicate },
+          { ...limits, isFirstAttempt: isFirstAttempt && !mayBeDuplicate },
           { isNonAtomic: true },
         );
       }, messages.records.length);
