@@ -3,7 +3,13 @@ import { lateRequestsFault } from '../faults/late-requests.ts';
 import { operatorRounds } from '../operator/table.ts';
 import { balance } from '../operator/topics.ts';
 import { burst, expensiveFilter, reconnectStorm } from '../overload/heavy-clients.ts';
-import { halfOpenClient, halfOpenPeers, slowDisks, slowDns } from '../overload/slow-infrastructure.ts';
+import {
+  halfOpenClient,
+  halfOpenPeers,
+  slowDisks,
+  slowDns,
+  slowSmallDisks,
+} from '../overload/slow-infrastructure.ts';
 import type { Profile, ProfileChoices } from '../profile.ts';
 import type { DeploymentFeature, Round, RoundContext } from '../round.ts';
 import { storeOutage, storeOutageAndKill, storeVanishes } from '../rounds/archive-rounds.ts';
@@ -210,7 +216,9 @@ function select(choices: ProfileChoices): Profile {
     ...everything,
     features: namesOf(features),
     workload: [...namesOf(workloadFeatures), 'over-quota', 'accounting', 'bystanders'].join(),
-    rounds: rounds.filter(isSelected).map(inspected),
+    rounds: rounds
+      .filter(isSelected)
+      .map((round) => inspected(round === slowDisks && has('small-disks') ? slowSmallDisks : round)),
     afterShutdown: async (context) =>
       runDisasters(
         context,

@@ -3,7 +3,7 @@ import { clients } from '../../host/layout.ts';
 import type { Lookup } from '../../host/slow/conditions.ts';
 import type { Slowdowns } from '../../host/slow/slowdowns.ts';
 import type { RelayedConnection, RelayRule } from '../../host/tcp/relays.ts';
-import { faultOn, recoveryMs, settleMs } from '../round.ts';
+import { faultOn, recoveryMs, settleMs, type Round } from '../round.ts';
 import { waitForLeader } from '../watch/leadership.ts';
 import { connectTo } from '../workloads/tenants/tenant.ts';
 import { overloadRound, type Scene } from './overload-round.ts';
@@ -13,7 +13,6 @@ import { sdkServices } from './services.ts';
 export const [slowdownsNeed, hostNamesNeed] = ['slowdowns', 'host-names'];
 
 const sdkTimeoutMs = 10_000;
-const syncMs = 800;
 const slowLookup: Lookup = { ms: 2000 };
 const hungLookup: Lookup = { ms: 10_000, fails: true };
 
@@ -24,17 +23,26 @@ export function slowdownsOf({ deployment: { slowdowns }, resources }: Scene): Sl
   return slowdowns;
 }
 
-export const slowDisks = overloadRound(
-  { name: 'slow-disks', family: 'disk', needs: [slowdownsNeed], seconds: 12, servesWithinMs: sdkTimeoutMs },
-  async (scene) => ({
-    async inject() {
-      const slowdowns = slowdownsOf(scene);
-      const names = scene.brokers.map(({ name }) => name);
-      await slowdowns.set({ syncMs });
-      return { effect: async () => slowdowns.effectOn('disk', names), heal: async () => slowdowns.clear() };
-    },
-  }),
-);
+function slowSyncs(syncMs: number): Round {
+  return overloadRound(
+    { name: 'slow-disks', family: 'disk', needs: [slowdownsNeed], seconds: 12, servesWithinMs: sdkTimeoutMs },
+    async (scene) => ({
+      async inject() {
+        const slowdowns = slowdownsOf(scene);
+        const names = scene.brokers.map(({ name }) => name);
+        await slowdowns.set({ syncMs });
+        return { effect: async () => slowdowns.effectOn('disk', names), heal: async () => slowdowns.clear() };
+      },
+    }),
+  );
+}
+
+export const slowDisks = slowSyncs(800);
+/**
+ * A small disk starts and deletes a segment every few seconds. A write group then takes up to seven syncs, and a send waits for two
+ * write groups, which must fit in the 5 s timeout of the RocketMQ clients.
+ */
+export const slowSmallDisks = slowSyncs(300);
 
 /** The leader dies and its name times out, while the other names are slow or fail too. It must rejoin while lookups are slow. */
 export const slowDns = overloadRound(
