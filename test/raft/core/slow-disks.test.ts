@@ -1,5 +1,11 @@
 import test from 'ava';
-import { toMillis, type CoreOptions, type Message, type NodeId } from '../../../src/raft/core/types.ts';
+import {
+  toMillis,
+  type CoreOptions,
+  type Member,
+  type Message,
+  type NodeId,
+} from '../../../src/raft/core/types.ts';
 import type { SimNode } from './sim-node.ts';
 import { boundGroup, World } from './world.ts';
 
@@ -14,8 +20,12 @@ class Group {
   readonly #syncs = new Map<NodeId, { readonly count: number; readonly startMs: number }>();
   #proposed = 0;
 
-  constructor(ids: string, seed = 1, core: Partial<CoreOptions> = {}) {
-    const config = { ...boundGroup(ids.split('')), format: 9 };
+  constructor(ids: string, seed = 1, core: Partial<CoreOptions> = {}, drained?: NodeId) {
+    const bound = boundGroup(ids.split(''));
+    const members = bound.members.map((member): Member =>
+      member.id === drained ? { ...member, mode: 'drained' } : member,
+    );
+    const config = { ...bound, members, format: 9 };
     this.world = new World({ nodes: ids.length, config, seed, core, autoSync: false });
     this.world.untilElected('a');
     this.run(500);
@@ -103,6 +113,16 @@ for (const [ids, slow, elections] of [
     }
   });
 }
+
+test('R16 R62 a slow leader stays if the only faster voter is drained', (t) => {
+  for (const ms of durations) {
+    const group = new Group('abc', 1, {}, 'b');
+    group.slow('ac', ms);
+    group.run(6 * ms + 3000);
+    t.true(group.commitMs(5, 12 * ms) < 12 * ms, `${ms} ms`);
+    t.is(group.elections, 0, `${ms} ms`);
+  }
+});
 
 for (const ids of ['abc', 'abcde'])
   for (const fast of ['', 'b'])

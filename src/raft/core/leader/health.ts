@@ -33,7 +33,8 @@ export function checkDisk(s: CoreState, lead: LeaderState): void {
   }
   if (lead.transfer !== undefined) return;
   const available = [...lead.peers.values()].filter(({ id }) => targetRefusal(s, lead, id) === undefined);
-  const faster = available.find((peer) => isFaster(s, peer));
+  // A drained voter would hand leadership back to a slow disk, although not to a full one.
+  const faster = available.find((peer) => isFaster(s, peer) && !s.configs.isDrained(peer.id));
   const successor = faster ?? (acceptsAnyone ? available[0] : undefined);
   if (successor !== undefined && s.now >= lead.diskTransferAt) {
     lead.diskTransferAt = s.now + 10 * s.options.electionTimeoutMs;
