@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import test from 'ava';
 import { serveKillRequests } from '../../../chaos/live/app/aimed-kills.ts';
 import { KillRequests } from '../../../chaos/live/app/redelivery/kill-requests.ts';
+import { QueuePositions } from '../../../chaos/live/app/redelivery/queue-positions.ts';
 
 test('an acknowledgement is withheld until the application is dead, once across leaders', async (t) => {
   const dir = await mkdtemp(join(tmpdir(), 'flotilla-kills-'));
@@ -26,4 +27,16 @@ test('an acknowledgement is withheld until the application is dead, once across 
   stop.abort();
   await Promise.all([serving, ...later]);
   t.deepEqual(steps, ['kill', 'end leases']);
+});
+
+test('a new leader knows where a classic consumer group began, so it recognizes the first commit', async (t) => {
+  const dir = await mkdtemp(join(tmpdir(), 'flotilla-kills-'));
+  t.teardown(async () => rm(dir, { recursive: true }));
+  const queue = { group: 'g', topic: 'orders', queue: 10 };
+  const [leader, successor] = [new QueuePositions(dir), new QueuePositions(dir)];
+  t.is(successor.find(queue), undefined);
+  leader.begin(queue, 7).pulled = 9;
+  t.deepEqual(leader.find(queue), { pulled: 9, processed: 7 });
+  t.deepEqual(successor.find(queue), { pulled: 0, processed: 7 });
+  t.is(successor.find({ ...queue, queue: 1 }), undefined);
 });

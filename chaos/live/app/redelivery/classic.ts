@@ -1,31 +1,26 @@
 import { mapDone } from '../../../../src/errors/outcome.ts';
 import { commitOffsets, pull } from '../../../../src/gateway/operations/classic-queues.ts';
-import type { GroupQueue, OffsetCommit } from '../../../../src/model/classic/queues.ts';
+import type { OffsetCommit } from '../../../../src/model/classic/queues.ts';
 import { messageView } from '../../../../src/model/message/message-record.ts';
 import type { Redelivery } from './journal.ts';
 import type { KillRequests } from './kill-requests.ts';
+import type { QueuePositions } from './queue-positions.ts';
 import { isExempt } from './scope.ts';
 
-/** The offsets below which a consumer group has pulled a queue, and has tried to commit it. */
-interface Position {
-  pulled: number;
-  processed: number;
-}
-
-const keyOf = ({ group, topic, queue }: GroupQueue): string => `${group} ${topic} ${queue}`;
-
 /** Makes a classic consumer group pull every message twice, as it does after a rebalance with an uncommitted offset. */
-export function repeatPulls(record: (redelivery: Redelivery) => void, kills: KillRequests): void {
+export function repeatPulls(
+  record: (redelivery: Redelivery) => void,
+  kills: KillRequests,
+  positions: QueuePositions,
+): void {
   const original = { ...pull };
-  const positions = new Map<string, Position>();
   const run: typeof pull.run = (leader, request, reply) =>
     original.run(leader, request, (outcome) =>
       reply(
         mapDone(outcome, (result) => {
           const { group, topic, offset } = request;
           if (group === '' || isExempt(group) || result.status !== 'found') return result;
-          const position = positions.get(keyOf(request)) ?? { pulled: 0, processed: offset };
-          positions.set(keyOf(request), position);
+          const position = positions.find(request) ?? positions.begin(request, offset);
           const firstNew = Math.max(offset, position.pulled);
           for (const each of result.records)
             if (messageView.queueOffset(each.record, 0) < firstNew)
@@ -41,10 +36,10 @@ export function repeatPulls(record: (redelivery: Redelivery) => void, kills: Kil
 }
 
 /** Discards a consumer group's commits while the application is being killed, as if it had died just before it sent them. */
-function loseCommits(positions: ReadonlyMap<string, Position>, kills: KillRequests): void {
+function loseCommits(positions: QueuePositions, kills: KillRequests): void {
   const original = { ...commitOffsets };
   const isLost = (commit: OffsetCommit): boolean => {
-    const position = positions.get(keyOf(commit));
+    const position = positions.find(commit);
     if (position === undefined) return false;
     const messages = Math.max(0, commit.offset - position.processed);
     position.processed += messages;
