@@ -431,6 +431,7 @@ export const recoveryMutants: readonly Mutant[] = [
   {
     bug: 'B64',
     name: 'ids that were seen are not restored',
+    test: 'test/store/sessions/recovery.test.ts',
     rule: 'C20',
     file: 'src/store/checkpoint/checkpoint.ts',
     old: '      ids.loadTagged(',
