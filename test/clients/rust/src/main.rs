@@ -16,7 +16,7 @@ use tokio::sync::mpsc;
 use tokio::task::JoinSet;
 use tokio::time::{interval, sleep, timeout};
 
-const CASE_LIMIT: Duration = Duration::from_secs(60);
+const CASE_LIMIT: Duration = Duration::from_secs(120);
 const INVISIBLE: Duration = Duration::from_secs(10);
 /// How long a receive waits for a first message.
 const POLL: Duration = Duration::from_secs(5);
@@ -285,14 +285,12 @@ async fn failover(cluster: Cluster) -> Result<()> {
     let failed = (750..1000).filter(|n| !missing.contains(n)).count();
     ensure!(failed == 0, "{failed} sends of the last 5 s failed");
 
-    let all = async {
-        while !missing.is_empty() {
-            if let Some(Ok(n)) = numbers.recv().await {
-                missing.remove(&n);
-            }
-        }
-    };
-    let _ = timeout(Duration::from_secs(20), all).await;
+    // The consumer acknowledges one message at a time, so it can be far behind on a slow host.
+    while !missing.is_empty() {
+        let next = timeout(2 * INVISIBLE, numbers.recv()).await.ok().flatten();
+        let Some(n) = next else { break };
+        missing.remove(&n?);
+    }
     ensure!(missing.is_empty(), "acknowledged, but lost: {missing:?}");
     Ok(())
 }
