@@ -16,7 +16,7 @@ use tokio::sync::mpsc;
 use tokio::task::JoinSet;
 use tokio::time::{interval, sleep, timeout};
 
-const CASE_LIMIT: Duration = Duration::from_secs(120);
+const CASE_LIMIT: Duration = Duration::from_secs(60);
 const INVISIBLE: Duration = Duration::from_secs(10);
 /// How long a receive waits for a first message.
 const POLL: Duration = Duration::from_secs(5);
